@@ -84,6 +84,7 @@ struct apus_writer {
 	uint8_t representation;   /* enum apus_representation */
 	bool own_representations; /* its QoS names them; the rest of that is in its record */
 	bool awaits_instance;     /* the last write found no free instance; under the turn */
+	bool orders_by_source;    /* its QoS says so */
 	bool is_feed;             /* see <apus/store.h> */
 	bool has_opaque_keys;     /* it may know an instance only by its key hash */
 	_Atomic bool autodispose; /* set under control's lock */
@@ -100,10 +101,11 @@ struct apus_writer {
 	struct apus_ctl_received *received;  /* of a feed's reader, or NULL; under control's lock */
 	struct apus_ctl_answers *answers;    /* NULL unless it has a stream; under control's lock */
 	struct apus_dp_lent_sequences
-		*lent;              /* loan_max, if its type has sequences; under the turn */
-	uint32_t lent_idx;          /* the record that was used last; under the turn */
-	uint64_t introduced;        /* so many matches know it; under control's lock */
-	struct apus_lock fill_lock; /* of a write that fills its slot without the worker lock */
+		*lent;                /* loan_max, if its type has sequences; under the turn */
+	uint32_t lent_idx;            /* the record that was used last; under the turn */
+	uint64_t introduced;          /* so many matches know it; under control's lock */
+	struct apus_wall latest_time; /* from the clock, with orders_by_source; under the turn */
+	struct apus_lock fill_lock;   /* of a write that fills its slot without the worker lock */
 };
 
 /** A decoded sample and its arena: what apus_write_cdr() needs of the worker's scratch. */

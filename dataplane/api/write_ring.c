@@ -24,7 +24,7 @@ struct record {
 	struct apus_wall source;
 	uint32_t payload_bytes;
 	uint8_t kind; /* enum apus_change */
-	bool key_only, has_marks;
+	bool key_only, has_marks, has_clock_time;
 };
 
 _Static_assert(sizeof(struct apus_dp_marks) % 8 == 0, "a payload is aligned to 8 bytes");
@@ -67,6 +67,7 @@ static int drain(struct apus_dp_write_ring *ring, struct apus_mono now)
 						     .key_only = r->key_only,
 						     .mode = APUS_DP_WRITE_MORE,
 						     .is_retry = is_blocked,
+						     .has_clock_time = r->has_clock_time,
 						     .source = r->source,
 						     .payload_bytes = r->payload_bytes,
 						     .marks = r->has_marks ? (const void *)(r + 1)
@@ -156,6 +157,7 @@ static APUS_ALWAYS_INLINE int append(const struct apus_writer *w, const void *sa
 			     .payload_bytes = (uint32_t)bytes,
 			     .kind = change->kind,
 			     .key_only = change->key_only,
+			     .has_clock_time = change->has_clock_time,
 			     .has_marks = change->marks != NULL};
 	if (change->marks)
 		memcpy(r + 1, change->marks, sizeof(*change->marks));

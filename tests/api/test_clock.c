@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: a wall clock set an hour forward and back under traffic changes no status.
+ * Goal: a wall clock set an hour forward and back under traffic changes no status, and costs a reader that orders by
+ * source no sample.
  * Method: clock_gettime() is wrapped, so that CLOCK_REALTIME jumps while two participants exchange samples with
  * finite deadlines and leases on both sides. CLOCK_MONOTONIC is the machine's.
  */
@@ -32,7 +33,7 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *ts)
 	return rc;
 }
 
-static struct apus_participant *participant(void)
+static struct apus_participant *participant(const char *send_thread)
 {
 	struct apus_config *c = apus_config_create();
 	struct apus_participant *p = NULL;
@@ -41,6 +42,7 @@ static struct apus_participant *participant(void)
 	assert_int_equal(apus_config_set(c, "interfaces", "lo", NULL, 0), 0);
 	assert_int_equal(apus_config_set(c, "domain", "130", NULL, 0), 0);
 	assert_int_equal(apus_config_set(c, "worker.mode", "driven", NULL, 0), 0);
+	assert_int_equal(apus_config_set(c, "send.thread", send_thread, NULL, 0), 0);
 	if (apus_participant_create(c, &p, why, sizeof(why)) != 0)
 		fail_msg("%s", why);
 	apus_config_destroy(c);
@@ -49,7 +51,7 @@ static struct apus_participant *participant(void)
 
 static void an_hour_forward_and_back(void **state)
 {
-	struct apus_participant *a = participant(), *b = participant();
+	struct apus_participant *a = participant("caller"), *b = participant("caller");
 	struct apus_qos qos;
 	char topic[64];
 	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};
@@ -122,9 +124,61 @@ static void an_hour_forward_and_back(void **state)
 	apus_participant_destroy(b);
 }
 
+static void write_while_the_clock_goes_back(const char *send_thread)
+{
+	struct apus_participant *p = participant(send_thread);
+	struct apus_qos qos;
+	const struct apus_writer_options wo = {sizeof(wo), "Back", &apus_shape_type, .qos = &qos};
+	const struct apus_reader_options ro = {sizeof(ro), "Back", &apus_shape_type, .qos = &qos};
+	struct apus_shape shapes[2] = {{.color = "RED"}, {.color = "RED"}};
+	struct apus_sample_info info;
+	struct apus_writer *w;
+	struct apus_reader *r;
+
+	apus_qos_writer_default(&qos);
+	qos.history = APUS_KEEP_ALL;
+	qos.destination_order = APUS_BY_SOURCE;
+	assert_int_equal(apus_writer_new(p, &wo, &w), 0);
+	assert_int_equal(apus_reader_new(p, &ro, &r), 0);
+	for (int i = 0; i < 12; i++) {
+		int count = 0;
+
+		step_ns = -i * HOUR;
+		usleep(2000); /* Apus reads the system's clock once a millisecond */
+		apus_worker_poll(p, 0);
+		if (i % 3 == 0)
+			assert_int_equal(apus_write(w, shapes), 0);
+		else if (i % 3 == 1)
+			assert_int_equal(apus_write_many(w, shapes, 2), 2);
+		else
+			assert_true(apus_write_with(w, shapes, NULL) > 0);
+		assert_int_equal(apus_writer_flush(w), 0);
+		while (apus_take_next(r, shapes, &info, NULL) == 1)
+			count++;
+		assert_int_equal(count, 1 + (i % 3 == 1));
+	}
+	/* A time that the application gives stays as it is. */
+	assert_true(apus_write_with(w, &(struct apus_shape){.color = "BLUE"},
+				    &(struct apus_write_options){.has_source_time = true,
+								 .source_time_ns = HOUR}) > 0);
+	assert_int_equal(apus_take_next(r, shapes, &info, NULL), 1);
+	assert_int_equal(info.source_time_ns, HOUR);
+	apus_participant_destroy(p);
+}
+
+static void order_by_source_survives_a_clock_that_goes_back(void **state)
+{
+	(void)state;
+	write_while_the_clock_goes_back("caller");
+	write_while_the_clock_goes_back("worker");
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(an_hour_forward_and_back)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_hour_forward_and_back),
+		cmocka_unit_test(order_by_source_survives_a_clock_that_goes_back),
+	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -254,6 +254,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	atomic_store_explicit(&w->autodispose, qos.autodispose, memory_order_relaxed);
 	w->own_representations = qos.representation_count > 0;
 	w->max_blocking_ns = qos.max_blocking_ns;
+	w->orders_by_source = qos.destination_order == APUS_BY_SOURCE;
 	w->loan_max = options->loans;
 	w->is_feed = purpose.is_feed;
 	/* A store finds the keys of a built-in type by its name. */

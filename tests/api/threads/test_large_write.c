@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Goal: a thread that serialises a large sample does not hold up the other writers of its worker. A second write to
- * the same writer waits for it, and does not fail for want of a slot.
+ * the same writer waits for it, and does not fail for want of a slot. A write that another overtakes gets no older
+ * source time.
  * Method: an encoder stays in its callback until another thread has done its part.
  */
 #include "tests/api/threads/pair.h"
@@ -60,6 +61,20 @@ static void encode_beside_image(const struct apus_encoder *encoder, void *payloa
 	put_image(payload_out);
 }
 
+static void *write_thumbnail(void *unused)
+{
+	other_result = apus_write(camera, &(struct apus_blob){1});
+	return unused;
+}
+
+static void encode_beside_thumbnail(const struct apus_encoder *encoder, void *payload_out)
+{
+	(void)encoder;
+	assert_int_equal(pthread_create(&other, NULL, write_thumbnail, NULL), 0);
+	assert_int_equal(pthread_join(other, NULL), 0);
+	put_image(payload_out);
+}
+
 static void open_camera(bool declares_limits)
 {
 	struct apus_qos qos;
@@ -69,6 +84,7 @@ static void open_camera(bool declares_limits)
 	pair_match(&state);
 	apus_qos_writer_default(&qos);
 	qos.max_blocking_ns = 0;
+	qos.destination_order = APUS_BY_SOURCE;
 	if (declares_limits) {
 		qos.max_sample_bytes = IMAGE_BYTES;
 		qos.max_instances = qos.max_samples = qos.max_samples_per_instance = 1;
@@ -104,11 +120,33 @@ static void a_second_image_waits_for_the_spare_slot(void **unused)
 	route_close(&state.route);
 }
 
+static void an_overtaken_image_is_not_older(void **unused)
+{
+	const struct apus_encoder encoder = {IMAGE_BYTES, encode_beside_thumbnail};
+	struct apus_qos qos;
+	const struct apus_reader_options o = {sizeof(o), "Images", &apus_blob_type, .qos = &qos};
+	struct apus_reader *reader;
+	struct apus_sample sample;
+
+	(void)unused;
+	open_camera(false);
+	apus_qos_reader_default(&qos);
+	qos.destination_order = APUS_BY_SOURCE;
+	assert_int_equal(apus_reader_new(state.route.w, &o, &reader), 0);
+	write_thumbnail(NULL); /* the next small sample takes the fast path, and need not wait */
+	assert_int_equal(apus_write_encoded(camera, &encoder, NULL), 3);
+	assert_int_equal(apus_take(reader, &sample, 1, NULL), 1);
+	assert_int_equal(sample.info.seq, 3);
+	apus_return(reader, &sample, 1);
+	route_close(&state.route);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(another_writer_goes_on),
 		cmocka_unit_test(a_second_image_waits_for_the_spare_slot),
+		cmocka_unit_test(an_overtaken_image_is_not_older),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
