@@ -36,9 +36,9 @@
 #define RETRY_NS APUS_NS_PER_MS
 /* Matched writers of one worker's readers: buckets, not a limit. */
 #define CONTROL_ENDPOINTS 16
-/* A forked child tries a taken participant.index for 2 s. */
-#define PARENT_ATTEMPTS 100
-#define PARENT_PAUSE_US 20000
+/* A taken participant.index is tried for 1 s, and for twice as long by a forked child. */
+#define INDEX_ATTEMPTS 100
+#define INDEX_PAUSE_US 10000
 
 /* The filters of remote readers can take this part of the memory budget. */
 #define REMOTE_FILTER_DIVISOR 16
@@ -247,13 +247,14 @@ static int claim_ports(struct apus_participant *p, char *why, size_t why_bytes,
 	return rc;
 }
 
-/* The parent of a daemon may still be exiting, and the kernel closes its io_uring sockets later yet. */
-static bool awaits_parent(const struct apus_participant *p, int rc, int attempt, char *why)
+/* The kernel closes the sockets of an io_uring only some time after their process has ended. The parent
+ * of a daemon may even still be exiting. */
+static bool awaits_index(const struct apus_participant *p, int rc, int attempt, char *why)
 {
-	if (rc != APUS_EADDRINUSE || p->fork_count == 0 || attempt == PARENT_ATTEMPTS)
+	if (rc != APUS_EADDRINUSE || attempt == INDEX_ATTEMPTS * (p->fork_count ? 2 : 1))
 		return false;
 	why[0] = '\0';
-	usleep(PARENT_PAUSE_US);
+	usleep(INDEX_PAUSE_US);
 	return true;
 }
 
@@ -264,7 +265,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	struct apus_dp_queue_config q;
 	int rc = claim_ports(p, why, why_bytes, &claim);
 
-	for (int i = 0; awaits_parent(p, rc, i, why); i++)
+	for (int i = 0; awaits_index(p, rc, i, why); i++)
 		rc = claim_ports(p, why, why_bytes, &claim);
 	if (rc != 0)
 		return rc;
@@ -319,7 +320,7 @@ static int open_relayed(struct apus_participant *p, char *why, size_t why_bytes)
 	user = meta;
 	meta.timestamps = APUS_DP_TIMESTAMPS_OFF;
 	rc = apus_ctl_domain_claim_relayed(p, &meta, &user, queues, why, why_bytes);
-	for (int i = 0; awaits_parent(p, rc, i, why); i++)
+	for (int i = 0; p->fork_count && awaits_index(p, rc, i, why); i++)
 		rc = apus_ctl_domain_claim_relayed(p, &meta, &user, queues, why, why_bytes);
 	if (rc != 0)
 		return rc;

@@ -98,7 +98,7 @@ static int attach_kind(struct apus_dp_udp *u, struct reason why)
 		if (rc == 0)
 			return 0;
 		if (u->config.kind == APUS_DP_QUEUE_URING) {
-			say(why, "%s", refusal);
+			say(why, "%s. Change that, or set transport = socket", refusal);
 			return rc;
 		}
 		memcpy(u->q.fallback_reason, refusal, sizeof(u->q.fallback_reason) - 1);

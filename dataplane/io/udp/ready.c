@@ -12,6 +12,9 @@
  *
  * The kernel lets only one thread enter such a ring, so each thread that receives gets its own. For
  * each ring, a socket that holds a datagram is either in the `readable` list or still to be reported.
+ *
+ * The kernel frees a closed ring later, and then interrupts each thread that has used it, as a signal would. So a ring
+ * stays open while its thread lives, and closing the queue waits until the kernel has freed all rings.
  */
 #include "dataplane/io/udp/uring.h"
 
@@ -23,21 +26,24 @@
 #include "base/shared/cancel.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #define RING_MAX   8
 #define SQ_ENTRIES 64
-/* After a ring has failed or was taken from a thread, no ring is set up for this long. */
+/* After a ring has failed, or all were in use, no ring is set up for this long. */
 #define SETUP_PAUSE_NS (100 * APUS_NS_PER_MS)
+/* The kernel usually frees a ring within 50 ms. */
+#define FREE_WAIT_MS 2000
 
 struct ring {
 	struct io_uring uring; /* ring_fd < 0: the entry is free */
 	pid_t thread;          /* 0: none */
 	uint32_t changes;      /* the queue's socket_changes when all requests were last in place */
-	uint64_t last_used;    /* the value of `handovers` then */
 	uint32_t serial[APUS_DP_UDP_SOCKET_MAX]; /* of the socket with a request; 0: none */
 };
 
@@ -48,7 +54,7 @@ struct apus_dp_ready {
 	uint8_t calls_to_look;  /* receive calls until a busy queue asks the ring again */
 	uint8_t last_polled;    /* busy polling: the place that was read last */
 	bool has_warned;
-	uint64_t handovers;
+	int pipe_fds[2]; /* each ring holds the write end until the kernel frees that ring */
 	struct apus_mono next_setup;
 	uint8_t readable[APUS_DP_UDP_SOCKET_MAX]; /* places, read in turns */
 	bool is_listed[APUS_DP_UDP_SOCKET_MAX];
@@ -61,7 +67,7 @@ _Static_assert(APUS_DP_UDP_SOCKET_MAX == UINT8_MAX + 1, "a place and a list inde
 /* --- a ring for each thread ------------------------------------------------------------------ */
 
 /* Creates a disabled ring. Returns 0 or a negative errno. */
-static int create_ring(struct ring *ring)
+static int create_ring(const struct apus_dp_ready *r, struct ring *ring)
 {
 	struct io_uring_params params = {
 		.flags = IORING_SETUP_R_DISABLED | IORING_SETUP_SINGLE_ISSUER |
@@ -78,7 +84,7 @@ static int create_ring(struct ring *ring)
 	/* A child would keep the sockets open through the ring. */
 	(void)io_uring_ring_dontfork(&ring->uring);
 	(void)apus_close_on_fork(ring->uring.ring_fd);
-	return 0;
+	return io_uring_register_files(&ring->uring, &r->pipe_fds[1], 1);
 }
 
 static void close_ring(struct ring *ring)
@@ -106,7 +112,7 @@ static APUS_COLD void fail_ring(struct apus_dp_udp *u, struct ring *ring, int er
 static struct ring *set_up(struct apus_dp_udp *u, struct ring *ring)
 {
 	APUS_DEFER_CANCEL;
-	int rc = ring->uring.ring_fd < 0 ? create_ring(ring) : 0;
+	int rc = ring->uring.ring_fd < 0 ? create_ring(u->ready, ring) : 0;
 
 	if (rc == 0 && syscall(SYS_io_uring_register, ring->uring.ring_fd,
 			       IORING_REGISTER_ENABLE_RINGS, NULL, 0) != 0)
@@ -120,19 +126,21 @@ static struct ring *set_up(struct apus_dp_udp *u, struct ring *ring)
 	return ring;
 }
 
+static bool has_ended(pid_t thread)
+{
+	return tgkill(getpid(), thread, 0) != 0 && errno == ESRCH;
+}
+
 /* Returns the calling thread's ring, or NULL if it can have none now. */
 static struct ring *find_ring(struct apus_dp_udp *u)
 {
 	struct apus_dp_ready *r = u->ready;
-	struct ring *oldest = r->rings;
+	struct ring *const end = r->rings + RING_MAX;
 	struct apus_mono now;
 
-	for (struct ring *ring = r->rings; ring < r->rings + RING_MAX; ring++) {
+	for (struct ring *ring = r->rings; ring < end; ring++)
 		if (ring->thread == (pid_t)apus_thread_id())
 			return ring;
-		if (ring->last_used < oldest->last_used)
-			oldest = ring;
-	}
 	now = apus_mono_now();
 	if (apus_mono_before(now, r->next_setup)) {
 		apus_warn_once(&r->has_warned,
@@ -141,11 +149,17 @@ static struct ring *find_ring(struct apus_dp_udp *u)
 			       u->q.unicast_port, RING_MAX);
 		return NULL;
 	}
-	if (oldest->thread) {
-		close_ring(oldest);
-		r->next_setup = apus_mono_add(now, SETUP_PAUSE_NS);
+	for (struct ring *ring = r->rings; ring < end; ring++)
+		if (!ring->thread)
+			return set_up(u, ring);
+	r->next_setup = apus_mono_add(now, SETUP_PAUSE_NS);
+	for (struct ring *ring = r->rings; ring < end; ring++) {
+		if (has_ended(ring->thread)) {
+			close_ring(ring);
+			return set_up(u, ring);
+		}
 	}
-	return set_up(u, oldest);
+	return NULL;
 }
 
 /* --- which sockets are readable -------------------------------------------------------------- */
@@ -309,7 +323,6 @@ static APUS_NOINLINE bool change_thread(struct apus_dp_udp *u)
 		apus_counter_add(&u->q.counters.foreign_calls, 1);
 		return false;
 	}
-	ring->last_used = ++u->ready->handovers;
 	u->ready->current = ring;
 	return true;
 }
@@ -331,32 +344,26 @@ static int ready_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 
 /* --- opening and closing --------------------------------------------------------------------- */
 
-/* Ends the requests of the calling thread's ring, which hold the sockets open. */
-static bool cancel_all(struct ring *ring)
+/* Closes the rings, and returns when the kernel has freed them. */
+static void destroy(struct apus_dp_ready *r)
 {
-	struct io_uring_sqe *sqe =
-		ring->thread == (pid_t)apus_thread_id() ? io_uring_get_sqe(&ring->uring) : NULL;
+	APUS_DEFER_CANCEL;
+	struct pollfd freed = {.fd = r->pipe_fds[0]};
 
-	if (!sqe)
-		return false;
-	io_uring_prep_cancel64(sqe, 0, IORING_ASYNC_CANCEL_ANY | IORING_ASYNC_CANCEL_ALL);
-	io_uring_sqe_set_data64(sqe, 0);
-	return io_uring_submit_and_get_events(&ring->uring) >= 0 &&
-	       io_uring_get_events(&ring->uring) >= 0;
+	for (struct ring *ring = r->rings; ring < r->rings + RING_MAX; ring++)
+		close_ring(ring);
+	close(r->pipe_fds[1]);
+	(void)TEMP_FAILURE_RETRY(poll(&freed, 1, FREE_WAIT_MS));
+	close(r->pipe_fds[0]);
+	free(r);
 }
 
 static void ready_close(struct apus_dp_queue *q)
 {
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
-	struct apus_dp_ready *r = u->ready;
-	bool is_held = r->next_setup.ns != 0 || u->socket_count > 1;
 
-	for (struct ring *ring = r->rings; ring < r->rings + RING_MAX; ring++) {
-		is_held |= ring->thread && !cancel_all(ring);
-		close_ring(ring);
-	}
-	free(r);
-	apus_dp_uring_destroy_queue(u, is_held);
+	destroy(u->ready);
+	apus_dp_uring_destroy_queue(u);
 }
 
 static const struct apus_dp_queue_ops ready_ops = {
@@ -381,15 +388,21 @@ int apus_dp_ready_attach(struct apus_dp_udp *u)
 
 	if (!r)
 		return -ENOMEM;
+	if (pipe2(r->pipe_fds, O_CLOEXEC) != 0) {
+		rc = -errno;
+		free(r);
+		return rc;
+	}
+	(void)apus_close_on_fork(r->pipe_fds[0]);
+	(void)apus_close_on_fork(r->pipe_fds[1]);
 	for (int i = 0; i < RING_MAX; i++)
 		r->rings[i].uring.ring_fd = -1;
 	r->current = r->rings;
-	rc = create_ring(r->current);
+	rc = create_ring(r, r->current);
 	if (rc == 0 && apus_dp_udp_reserve_buffers(u, 0) < 0)
 		rc = -ENOMEM;
 	if (rc < 0) {
-		close_ring(r->current);
-		free(r);
+		destroy(r);
 		return rc;
 	}
 	u->ready = r;

@@ -72,8 +72,8 @@ void apus_dp_uring_offer_buffers(struct apus_dp_udp *u);
 
 /** See apus_dp_queue_close(). */
 void apus_dp_uring_close(struct apus_dp_queue *q);
-/** apus_dp_udp_destroy(). is_held: a closed ring may still hold the port, so wait for that. */
-void apus_dp_uring_destroy_queue(struct apus_dp_udp *u, bool is_held);
+/** apus_dp_udp_destroy(), which then waits until no closed ring holds the port. */
+void apus_dp_uring_destroy_queue(struct apus_dp_udp *u);
 /** True if a ring's kernel thread sleeps and has to be told of work, by a system call. */
 static inline bool apus_dp_uring_sleeps(const struct io_uring *ring)
 {

@@ -80,15 +80,16 @@ static void await_port(const union apus_dp_sockaddr *own, socklen_t own_bytes)
 	}
 }
 
-void apus_dp_uring_destroy_queue(struct apus_dp_udp *u, bool is_held)
+void apus_dp_uring_destroy_queue(struct apus_dp_udp *u)
 {
 	union apus_dp_sockaddr address;
 	socklen_t bytes = sizeof(address);
+	bool is_bound;
 
 	memset(&address, 0, sizeof(address));
-	is_held = is_held && getsockname(u->socket[0].fd, &address.any, &bytes) == 0;
+	is_bound = getsockname(u->socket[0].fd, &address.any, &bytes) == 0;
 	apus_dp_udp_destroy(u);
-	if (is_held)
+	if (is_bound)
 		await_port(&address, bytes);
 }
 
@@ -112,22 +113,7 @@ void apus_dp_uring_close(struct apus_dp_queue *q)
 
 	end_polled(u);
 	destroy(u->uring);
-	apus_dp_uring_destroy_queue(u, true);
-}
-
-struct setup {
-	struct io_uring *ring;
-	struct io_uring_params *params;
-	int result;
-};
-
-/* Runs on a library thread, because the kernel's thread inherits its creator's priority. */
-static void *set_up_polled(void *argument)
-{
-	struct setup *s = argument;
-
-	s->result = io_uring_queue_init_params(QUEUE_ENTRIES, s->ring, s->params);
-	return NULL;
+	apus_dp_uring_destroy_queue(u);
 }
 
 /* A ring with a thread of the kernel on a core. Returns 0 or a negative errno. */
@@ -140,7 +126,6 @@ static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_
 		.cq_entries = cq_entries,
 		.sq_thread_idle = APUS_DP_SQPOLL_IDLE_MS,
 	};
-	struct setup setup = {&r->ring, &params, -EAGAIN};
 	int rc;
 
 	apus_process_lock();
@@ -154,8 +139,7 @@ static int create_polled(const struct apus_dp_queue_config *config, unsigned cq_
 	}
 	for (int i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
 		r->file[i] = -1;
-	apus_thread_run("apus-uring", set_up_polled, &setup);
-	rc = setup.result;
+	rc = io_uring_queue_init_params(QUEUE_ENTRIES, &r->ring, &params);
 	if (rc == 0) {
 		r->opener = getpid();
 		r->core = config->sqpoll_core;
@@ -270,22 +254,70 @@ static int attach_polled(struct apus_dp_udp *u, const char **cause)
 	return 0;
 }
 
+struct attachment {
+	struct apus_dp_udp *u;
+	const char *cause; /* NULL: the errno says it */
+	int result;
+};
+
+/* Runs on a library thread. The kernel's thread inherits the priority of a ring's creator, and the
+ * end of a ring interrupts its creator. */
+static void *attach(void *argument)
+{
+	struct attachment *a = argument;
+
+	a->result = a->u->config.sqpoll_core >= 0 ? attach_polled(a->u, &a->cause)
+						  : apus_dp_ready_attach(a->u);
+	return NULL;
+}
+
+/* Linux has this setting since 6.6. */
+static bool is_disabled_by_sysctl(void)
+{
+	FILE *file = fopen("/proc/sys/kernel/io_uring_disabled", "re");
+	bool is_disabled;
+
+	if (!file)
+		return false;
+	is_disabled = fgetc(file) != '0';
+	(void)fclose(file);
+	return is_disabled;
+}
+
+static const char *cause_of(int error)
+{
+	switch (error) {
+	case EPERM:
+		return is_disabled_by_sysctl()
+			       ? "the sysctl kernel.io_uring_disabled forbids it"
+			       : "a seccomp filter forbids it, as in most containers";
+	case EACCES: return "SELinux or AppArmor forbids it";
+	case ENOSYS: return "the kernel is built without it, or a seccomp filter hides it";
+	case EINVAL: return "it needs Linux 6.1";
+	case ENOMEM: return "out of memory, or ulimit -l is too low for its rings";
+	default: return strerror(error);
+	}
+}
+
 int apus_dp_uring_attach(struct apus_dp_udp *u, char *why, size_t why_bytes)
 {
 	const int core = u->config.sqpoll_core;
-	const char *cause = NULL;
-	const int rc = core >= 0 ? attach_polled(u, &cause) : apus_dp_ready_attach(u);
+	struct attachment a = {u, NULL, -EAGAIN};
 
-	if (rc == 0) {
+	if (apus_thread_run("apus-uring", attach, &a) != 0)
+		a.cause = "no thread can be started";
+	if (a.result == 0) {
 		u->q.kind = APUS_DP_QUEUE_URING;
 		return 0;
 	}
+	if (!a.cause)
+		a.cause = cause_of(-a.result);
 	if (core >= 0)
 		snprintf(why, why_bytes, "io_uring with a kernel thread on core %d: %s", core,
-			 cause ? cause : strerror(-rc));
+			 a.cause);
 	else
-		snprintf(why, why_bytes, "io_uring: %s", strerror(-rc));
-	return rc == -ENOMEM ? APUS_ENOMEM : APUS_ENOTSUP;
+		snprintf(why, why_bytes, "io_uring: %s", a.cause);
+	return a.result == -ENOMEM ? APUS_ENOMEM : APUS_ENOTSUP;
 }
 
 #else

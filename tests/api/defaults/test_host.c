@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: a forked child keeps no port of its parent, and a writer that is late still shares memory.
+ * Goal: no port outlives its process or passes to a child, and a writer that is late still shares memory.
  * Method: child processes, which the test stops and continues.
  */
 #include "tests/api/defaults/support.h"
@@ -57,6 +57,30 @@ static void a_daemon_takes_the_ports_of_its_parent(void **state)
 	assert_int_equal(answer, 'y');
 }
 
+/* The kernel closes the sockets of an io_uring only after wait() has returned. */
+static void a_restart_gets_its_ports_back(void **state)
+{
+	for (int i = 0; i < 10; i++) {
+		const pid_t child = fork();
+		struct apus_participant *p;
+		int status;
+
+		if (child == 0) {
+			p = at_index("io_uring");
+			if (!p)
+				_exit(1);
+			(void)apus_reader_wait(reader_on(p, 0), 20 * MSEC);
+			(void)raise(SIGKILL);
+		}
+		assert_int_equal(waitpid(child, &status, 0), child);
+		if (WIFEXITED(status))
+			skip();
+		p = at_index(*state);
+		assert_non_null(p);
+		apus_participant_destroy(p);
+	}
+}
+
 static int write_late(void)
 {
 	struct apus_participant *p = join(NULL, NULL);
@@ -99,6 +123,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_prestate(a_daemon_takes_the_ports_of_its_parent, sockets),
 		cmocka_unit_test_prestate(a_daemon_takes_the_ports_of_its_parent, uring),
+		cmocka_unit_test_prestate(a_restart_gets_its_ports_back, sockets),
+		cmocka_unit_test_prestate(a_restart_gets_its_ports_back, uring),
 		cmocka_unit_test(a_reader_waits_for_a_stopped_writer),
 	};
 

@@ -13,7 +13,10 @@
 #include <linux/seccomp.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdio.h>
+#include <sys/epoll.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -170,18 +173,23 @@ static int poll_in_vain(void)
 	return forbid_system_calls() ? !polls_for_free() : 77;
 }
 
-static void an_empty_poll_makes_no_system_call(void **state)
+static void passes_in_a_child(int (*check)(void))
 {
 	const pid_t child = fork();
 	int status;
 
-	(void)state;
 	if (child == 0)
-		syscall(SYS_exit_group, poll_in_vain());
+		syscall(SYS_exit_group, check());
 	assert_int_equal(waitpid(child, &status, 0), child);
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 77)
 		skip();
 	assert_int_equal(status, 0);
+}
+
+static void an_empty_poll_makes_no_system_call(void **state)
+{
+	(void)state;
+	passes_in_a_child(poll_in_vain);
 }
 
 /* There are more sockets than one submission holds, and the second round reuses their places. */
@@ -342,6 +350,88 @@ static void sqpoll_names_what_is_missing(void **state)
 	assert_non_null(strstr(why, "no such core"));
 }
 
+static bool says(int error, const char *cause)
+{
+	struct apus_dp_queue *q;
+	char why[128];
+
+	setup_error = -error;
+	return try_open(-1, why, &q) == APUS_ENOTSUP && strstr(why, cause) &&
+	       strstr(why, "transport = socket") && try_open(0, why, &q) == APUS_ENOTSUP &&
+	       strstr(why, error == EINVAL ? "cpuset" : cause);
+}
+
+static bool pretend_sysctl(const char *value)
+{
+	FILE *file = fopen("/proc/sys/kernel/io_uring_disabled", "we");
+
+	return file && fputs(value, file) >= 0 && fclose(file) == 0;
+}
+
+/* A file system of this process alone hides the kernel's settings. */
+static int refuse_by_sysctl(void)
+{
+	if (unshare(CLONE_NEWNS) != 0 ||
+	    mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) != 0 ||
+	    mount("none", "/proc/sys/kernel", "tmpfs", 0, NULL) != 0)
+		return 77;
+	return !(says(EPERM, "seccomp") && pretend_sysctl("0\n") && says(EPERM, "seccomp") &&
+		 pretend_sysctl("2\n") && says(EPERM, "kernel.io_uring_disabled"));
+}
+
+static void a_refusal_names_its_cause(void **state)
+{
+	(void)state;
+	assert_true(says(ENOSYS, "built without"));
+	assert_true(says(EINVAL, "Linux 6.1"));
+	assert_true(says(EACCES, "SELinux"));
+	passes_in_a_child(refuse_by_sysctl);
+}
+
+static bool is_interrupted(void)
+{
+	const int set = epoll_create1(EPOLL_CLOEXEC);
+	const int rc = epoll_wait(set, &(struct epoll_event){0}, 1, 200);
+
+	close(set);
+	return rc != 0;
+}
+
+static void *close_there(void *state)
+{
+	close_both(state);
+	return NULL;
+}
+
+/* This thread has opened the queue. It may also have received, and another thread may close the queue. */
+static void the_end_of_a_ring_interrupts_no_later_wait(void **state)
+{
+	for (int i = 0; i < 6; i++) {
+		pthread_t thread;
+
+		open_both(i < 4 ? -1 : 0);
+		assert_true(i % 2 ? passes(addr_of(b)) : passes_in_a_new_thread());
+		if (i / 2 == 1) {
+			assert_int_equal(pthread_create(&thread, NULL, close_there, state), 0);
+			pthread_join(thread, NULL);
+		}
+		close_both(state);
+		assert_false(is_interrupted());
+	}
+}
+
+static void a_living_thread_keeps_its_ring(void **state)
+{
+	(void)state;
+	open_both(-1);
+	await_ring();
+	for (int i = 0; i < 8; i++)
+		assert_true(passes_in_a_new_thread());
+	assert_false(is_interrupted());
+	assert_true(passes(addr_of(b)));
+	assert_int_equal(count_of(&b->counters.ring_switches), 9);
+}
+
 /* Loopback delivers within the kernel thread's send. */
 static void a_drain_waits_for_the_kernel_thread(void **state)
 {
@@ -369,6 +459,9 @@ int main(void)
 		cmocka_unit_test_teardown(a_ring_that_fails_is_replaced, close_both),
 		cmocka_unit_test_teardown(what_a_poll_leaves_wakes_a_sleeper, close_both),
 		cmocka_unit_test_teardown(sqpoll_names_what_is_missing, close_both),
+		cmocka_unit_test_teardown(a_refusal_names_its_cause, close_both),
+		cmocka_unit_test_teardown(the_end_of_a_ring_interrupts_no_later_wait, close_both),
+		cmocka_unit_test_teardown(a_living_thread_keeps_its_ring, close_both),
 		cmocka_unit_test_teardown(a_drain_waits_for_the_kernel_thread, close_both),
 	};
 	char why[128];
