@@ -88,7 +88,8 @@ routes_kinds = {
   'socket': [['peers/socket.c'], [], []],
 }
 if dpdk_dep.found()
-  routes_kinds += {'frames': [['peers/frames.c', '../dataplane/io/dpdk/kernel/fanout.c'], [dpdk_internal_dep], []]}
+  bare_port = files('peers/bare_port.c', '../dataplane/io/dpdk/kernel/fanout.c')
+  routes_kinds += {'frames': [['peers/frames.c', bare_port], [dpdk_internal_dep], []]}
   executable('external_buffers', 'external_buffers/external_buffers.c', link_with: e2e_lib,
     dependencies: [apus_dep, threads, dpdk_dep.as_system()],
     include_directories: root)
@@ -128,12 +129,19 @@ endif
 if 'aeron' in routes_kinds
   desk_carriers += {'aeron': [['desk/aeron.c', 'desk/flat.c'], [bench_aeron]]}
 endif
+if dpdk_dep.found()
+  desk_carriers += {'frames': [['desk/frames.c', 'desk/flat.c', bare_port], [dpdk_internal_dep]]}
+endif
 foreach name, parts : desk_carriers
   desk = executable('routes_desk_' + name, 'desk/desk.c', parts[0], link_with: e2e_lib, include_directories: root,
     dependencies: [apus_dep, cc.find_library('m', required: false)] + parts[1])
-  foreach route : name == 'aeron' ? [] : ['shm', 'udp']
+  desk_routes = {'shm': ['--route', 'shm'], 'udp': ['--route', 'udp'], 'flood': ['--route', 'udp', '--flood']}
+  if name == 'frames'
+    desk_routes = {'memif': ['--route', 'port', '--set', 'dpdk.port=net_memif0,role=server|net_memif0,role=client']}
+  endif
+  foreach route, words : name == 'aeron' ? {} : desk_routes
     test('bench_desk_@0@_@1@'.format(name, route), find_program('../scripts/lib/alone'), suite: 'bench', timeout: 90,
-      args: [desk, '--route', route, '--type', 'book', '--topics', '16', '--burst', '8', '--ms', '10'])
+      args: [desk, words, '--type', 'book', '--topics', '16', '--burst', '8', '--ms', '10'])
   endforeach
 endforeach
 routes_programs += executable('empty_poll', 'micro/empty_poll.c', dependencies: apus_dep)

@@ -3,6 +3,7 @@
 #include "common.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -41,6 +42,21 @@ void pin(int core)
 }
 
 /* ---- the other process ---- */
+
+void enter_netns(const char *name)
+{
+	char path[128];
+	int fd;
+
+	if (!name)
+		return;
+	snprintf(path, sizeof(path), "/run/netns/%s", name);
+	errno = 0;
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0 || setns(fd, CLONE_NEWNET) != 0)
+		die(path);
+	close(fd);
+}
 
 pid_t fork_follower(uint32_t limit_seconds)
 {

@@ -40,6 +40,8 @@ struct meeting {
 	_Alignas(128) _Atomic uint32_t line;
 };
 
+/** Enters a network namespace of /run/netns, before anything is opened. NULL: stays. */
+void enter_netns(const char *name);
 /** Forks. In the child, ends it when the parent ends. Both end themselves after `limit_seconds`. */
 pid_t fork_follower(uint32_t limit_seconds);
 /** Waits for the follower's end; its exit code. */

@@ -57,7 +57,7 @@ void carrier_poll(void)
 
 	if (++polls % (16 * RARELY) == 0)
 		run_all();
-	else if (driver && (desk.is_udp || polls % RARELY == 0))
+	else if (driver && (desk.route == DESK_UDP || polls % RARELY == 0))
 		aeron_driver_main_do_work(driver);
 }
 
@@ -83,7 +83,8 @@ static void start_driver(const char *directory)
 
 static void add_stream(int topic, bool is_reader)
 {
-	const char *channel = desk.is_udp ? "aeron:udp?endpoint=127.0.0.1:20121" : "aeron:ipc";
+	const char *channel =
+		desk.route == DESK_UDP ? "aeron:udp?endpoint=127.0.0.1:20121" : "aeron:ipc";
 	aeron_async_add_exclusive_publication_t *publishing;
 	aeron_async_add_subscription_t *subscribing;
 
@@ -105,8 +106,8 @@ void carrier_open(bool is_reader)
 	char directory[64];
 
 	snprintf(directory, sizeof(directory), "/dev/shm/apus-desk-aeron-%d-%d", leader,
-		 desk.is_udp && is_reader);
-	if (desk.is_udp || !is_reader)
+		 desk.route == DESK_UDP && is_reader);
+	if (desk.route == DESK_UDP || !is_reader)
 		start_driver(directory);
 	must(aeron_context_init(&client_context));
 	must(aeron_context_set_dir(client_context, directory));
@@ -116,6 +117,10 @@ void carrier_open(bool is_reader)
 	must(aeron_start(client));
 	for (int topic = 0; topic < desk.topic_count; topic++)
 		add_stream(topic, is_reader);
+}
+
+void carrier_match(bool is_reader)
+{
 	for (int topic = 0; topic < desk.topic_count; topic++)
 		while (is_reader ? !aeron_subscription_is_connected(subscriptions[topic])
 				 : !aeron_exclusive_publication_is_connected(publications[topic]))

@@ -129,11 +129,11 @@ static void poll_and_rest(void)
 void carrier_open(bool is_reader)
 {
 	const char *settings[sizeof(desk.settings) / sizeof(*desk.settings) + 1] = {
-		desk.is_udp ? "shm=off" : "shm=on"};
+		desk.route == DESK_SHM ? "shm=on" : "shm=off"};
 	char name[32];
 
 	memcpy(settings + 1, desk.settings, sizeof(desk.settings));
-	participant = open_participant(DOMAIN, "socket", settings);
+	participant = open_participant(DOMAIN, desk.route == DESK_PORT ? NULL : "socket", settings);
 	for (int topic = 0; topic < desk.topic_count; topic++) {
 		snprintf(name, sizeof(name), "desk%d", topic);
 		if (is_reader)
@@ -143,6 +143,10 @@ void carrier_open(bool is_reader)
 	}
 	if (is_reader && desk.has_waitset)
 		add_waitset();
+}
+
+void carrier_match(bool is_reader)
+{
 	for (int topic = 0; topic < desk.topic_count; topic++)
 		while (is_reader ? (int)apus_reader_matched(readers[topic]) <= desk.has_standby
 				 : !apus_writer_matched(writers[topic]))

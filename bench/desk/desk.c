@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 /* Each symbol is written once in this time, so that no instance is new while the delays count. */
 #define OPENING_NS (50 * NS_PER_MS)
@@ -17,17 +18,21 @@
 #define WRITES_MAX 256
 /* The writer's loop polls in each iteration. In shared memory no sample waits for the reader's poll. */
 #define READS_FOR_A_POLL 16
+/* A flood repeats so many events, and its reader reports its progress after so many samples. */
+#define FLOOD_EVENTS 500000
+#define REPORT_EVERY 64
 
 static const char usage[] =
 	"usage: routes_desk_NAME [OPTION...]\n"
-	"  --route shm|udp  --type tick|quote|book|page  --topics N  --rate N  --burst N (the mean)\n"
-	"  --ms N  --warm-up MS  --cores A,B\n"
-	"  for Apus: --call values|infos|next|loans  --last  --depth N  --filter  --standby  --waitset\n"
-	"            --set NAME=VALUE\n";
+	"  --route shm|udp|port  --type tick|quote|book|page  --topics N  --burst N (the mean)\n"
+	"  --rate N | --flood  --ms N  --warm-up MS  --cores A,B  --netns A,B\n"
+	"  --set NAME=VALUE, or NAME=WRITER'S|READER'S\n"
+	"  for Apus: --call values|infos|next|loans  --last  --depth N  --filter  --standby  --waitset\n";
 
 struct desk_options desk = {.topic_count = 1, .rate = 100000, .burst = 1};
 
 static int measured_ms = 200, warm_up_ms = 20, cores[2] = {0, 1};
+static const char *namespaces[2];
 static char symbols[DESK_SYMBOLS][DESK_SYMBOL_BYTES];
 
 /* The events are small, so that reading them disturbs the processor's cache little. */
@@ -42,21 +47,27 @@ static size_t plan_count;
 static struct {
 	struct meeting meeting;
 	_Alignas(128) _Atomic int64_t start_ns;
-	_Atomic uint32_t open_count;
+	_Atomic uint32_t open_count, matched_count;
+	_Atomic uint64_t last_number; /* 0: the feed goes on */
 	_Atomic bool has_read_all;
+	_Alignas(128) _Atomic uint64_t read_number;
+	uint64_t flood_count;
 	_Alignas(128) struct histogram delays;
 } * shared;
 
 static int64_t start_ns, counted_from_ns;
-static uint64_t newest;
+static uint64_t newest, flood_count;
 
 /* ---- the feed ---- */
 
 /* Gaps between bursts are exponential, and the lengths of bursts geometric. Every run has the same feed. */
 static void draw_plan(void)
 {
-	const int64_t end_ns = counted_from_ns + measured_ms * NS_PER_MS;
-	const size_t room = DESK_SYMBOLS + 2 * (size_t)(end_ns / NS_PER_MS * desk.rate / 1000);
+	const int64_t end_ns =
+		desk.is_flood ? INT64_MAX : counted_from_ns + measured_ms * NS_PER_MS;
+	const size_t room = DESK_SYMBOLS +
+			    (desk.is_flood ? FLOOD_EVENTS
+					   : 2 * (size_t)(end_ns / NS_PER_MS * desk.rate / 1000));
 	const double gap_ns = (double)NS_PER_SEC * desk.burst / desk.rate;
 	unsigned short seed[3] = {1};
 
@@ -81,35 +92,89 @@ void desk_arrived(const struct desk_head *sample)
 {
 	if (sample->number > newest)
 		newest = sample->number;
-	if (sample->due_ns >= counted_from_ns)
+	if (sample->due_ns < counted_from_ns)
+		return;
+	if (desk.is_flood)
+		flood_count++;
+	else
 		histogram_add(&shared->delays, (uint64_t)(now_ns() - start_ns - sample->due_ns));
 }
 
-static void publish(void)
+static void write_event(const struct planned *event, uint64_t number, int64_t due_ns)
 {
-	for (size_t next = 0; next < plan_count; carrier_poll()) {
+	carrier_write(&(struct desk_event){{number, due_ns, 1.5},
+					   symbols[event->symbol],
+					   event->symbol % (uint32_t)desk.topic_count,
+					   event->level_count});
+}
+
+/* Writes the first `count` events when they are due. */
+static void publish(size_t count)
+{
+	for (size_t next = 0; next < count; carrier_poll()) {
 		const int64_t elapsed_ns = now_ns() - start_ns;
-		const size_t end = next + WRITES_MAX < plan_count ? next + WRITES_MAX : plan_count;
+		const size_t end = next + WRITES_MAX < count ? next + WRITES_MAX : count;
 
 		for (; next < end && plan[next].due_ns <= elapsed_ns; next++)
-			carrier_write(
-				&(struct desk_event){{next + 1, plan[next].due_ns, 1.5},
-						     symbols[plan[next].symbol],
-						     plan[next].symbol % (uint32_t)desk.topic_count,
-						     plan[next].level_count});
+			write_event(&plan[next], next + 1, plan[next].due_ns);
 	}
+}
+
+/* Follows the opening with bursts and no pause. Returns the last number. */
+static uint64_t flood(void)
+{
+	const int64_t end_ns = counted_from_ns + measured_ms * NS_PER_MS;
+	uint64_t number = DESK_SYMBOLS;
+	size_t next = DESK_SYMBOLS;
+
+	for (int64_t elapsed_ns; (elapsed_ns = now_ns() - start_ns) < end_ns; carrier_poll()) {
+		if (desk.window && number > shared->read_number + desk.window)
+			continue;
+		do
+			write_event(&plan[next], ++number, elapsed_ns);
+		while (++next < plan_count && plan[next].due_ns == plan[next - 1].due_ns);
+		next = next < plan_count ? next : DESK_SYMBOLS;
+	}
+	return number;
+}
+
+static void feed(void)
+{
+	publish(desk.is_flood ? DESK_SYMBOLS : plan_count);
+	shared->last_number = desk.is_flood ? flood() : plan_count;
 	while (!shared->has_read_all)
 		carrier_poll();
 }
 
 static void subscribe(void)
 {
-	for (uint32_t reads = 0; newest < plan_count; reads++) {
-		if (desk.is_udp || desk.has_waitset || reads % READS_FOR_A_POLL == 0)
+	uint64_t reported = 0;
+
+	for (uint32_t reads = 0; !newest || newest != shared->last_number; reads++) {
+		if (desk.route != DESK_SHM || desk.has_waitset || reads % READS_FOR_A_POLL == 0)
 			carrier_poll();
 		carrier_read();
+		if (desk.is_flood && newest - reported >= REPORT_EVERY)
+			shared->read_number = reported = newest;
 	}
+	shared->flood_count = flood_count;
 	shared->has_read_all = true;
+}
+
+/* Leaves each setting with this side's value. */
+static void choose_settings(uint32_t side)
+{
+	for (const char **setting = desk.settings; *setting; setting++) {
+		char *text = strdup(*setting), *bar = text ? strchr(text, '|') : NULL;
+
+		if (!text)
+			die("no memory");
+		if (bar && side)
+			memmove(strchr(text, '=') + 1, bar + 1, strlen(bar));
+		else if (bar)
+			*bar = 0;
+		*setting = text;
+	}
 }
 
 /* Returns the time of a cache line between the cores. The carrier's threads stay unpinned. */
@@ -117,17 +182,22 @@ static double play(uint32_t side)
 {
 	double line_ns;
 
+	enter_netns(namespaces[side]);
+	choose_settings(side);
+	while (shared->open_count < side)
+		usleep(1000);
 	carrier_open(side);
+	shared->open_count++;
+	carrier_match(side);
 	pin(cores[side]);
-	for (shared->open_count++; shared->open_count < 2;)
+	for (shared->matched_count++; shared->matched_count < 2;)
 		carrier_poll();
 	line_ns = hand_line_over(&shared->meeting, side);
 	if (!side)
 		shared->start_ns = now_ns() + NS_PER_MS;
 	while (!(start_ns = shared->start_ns))
 		continue;
-	(side ? subscribe : publish)();
-	carrier_close();
+	(side ? subscribe : feed)();
 	return line_ns;
 }
 
@@ -161,7 +231,7 @@ static int choice(const char *word, const char *const *words)
 
 static void parse(int argc, char **argv)
 {
-	/* scripts/bench gives every program --feed and --mode. */
+	/* scripts/bench gives every program --feed and --mode, and --address with --netns. */
 	static const struct option options[] = {{"route", 1, 0, 'r'},
 						{"type", 1, 0, 'y'},
 						{"topics", 1, 0, 't'},
@@ -173,12 +243,15 @@ static void parse(int argc, char **argv)
 						{"call", 1, 0, 'l'},
 						{"depth", 1, 0, 'd'},
 						{"set", 1, 0, 's'},
+						{"netns", 1, 0, 'n'},
+						{"flood", 0, &desk.is_flood, 1},
 						{"last", 0, &desk.has_last, 1},
 						{"filter", 0, &desk.has_filter, 1},
 						{"standby", 0, &desk.has_standby, 1},
 						{"waitset", 0, &desk.has_waitset, 1},
 						{"feed"},
 						{"mode", 1},
+						{"address", 1},
 						{"help", 0, 0, 'h'},
 						{0}};
 	size_t setting_count = 0;
@@ -186,7 +259,11 @@ static void parse(int argc, char **argv)
 	for (int letter; (letter = getopt_long(argc, argv, "", options, NULL)) != -1;) {
 		switch (letter) {
 		case 0: break;
-		case 'r': desk.is_udp = CHOICE("shm", "udp"); break;
+		case 'r': desk.route = CHOICE("shm", "udp", "port"); break;
+		case 'n':
+			namespaces[0] = strsep(&optarg, ",");
+			namespaces[1] = optarg;
+			break;
 		case 'y': desk.type = CHOICE("tick", "quote", "book", "page"); break;
 		case 'l': desk.call = CHOICE("values", "infos", "next", "loans"); break;
 		case 't': desk.topic_count = number(optarg, 1, DESK_TOPICS_MAX); break;
@@ -215,9 +292,20 @@ static void parse(int argc, char **argv)
 		refuse();
 }
 
+static void print_result(double line_ns)
+{
+	const struct histogram *delays = &shared->delays;
+
+	printf("{\"version\":\"%s\",\"cache_line_one_way_ns\":%.1f,\"results\":[{\"p50_ns\":%ju,"
+	       "\"p99_ns\":%ju,\"samples_per_second\":%.0f}]}\n",
+	       carrier_version(), line_ns, (uintmax_t)histogram_quantile(delays, 0.5),
+	       (uintmax_t)histogram_quantile(delays, 0.99),
+	       1000.0 * (double)(delays->count + shared->flood_count) / measured_ms);
+	fflush(stdout);
+}
+
 int main(int argc, char **argv)
 {
-	const struct histogram *delays;
 	double line_ns;
 	pid_t follower;
 
@@ -232,16 +320,16 @@ int main(int argc, char **argv)
 	carrier_prepare();
 	follower = fork_follower(60 + (uint32_t)measured_ms / 1000);
 	line_ns = play(follower == 0);
-	if (follower == 0)
-		return EXIT_DONE;
+	if (follower)
+		print_result(line_ns);
+	/* Neither end of a memif may leave while a thread of the other polls. The follower ends with its parent. */
+	if (desk.route == DESK_PORT && follower)
+		_exit(EXIT_DONE);
+	while (desk.route == DESK_PORT)
+		pause();
+	carrier_close();
 	errno = 0;
-	if (await_follower(follower) != EXIT_DONE)
+	if (follower && await_follower(follower) != EXIT_DONE)
 		die("the reader has failed");
-	delays = &shared->delays;
-	printf("{\"version\":\"%s\",\"cache_line_one_way_ns\":%.1f,\"results\":[{\"p50_ns\":%ju,"
-	       "\"p99_ns\":%ju,\"samples_per_second\":%.0f}]}\n",
-	       carrier_version(), line_ns, (uintmax_t)histogram_quantile(delays, 0.5),
-	       (uintmax_t)histogram_quantile(delays, 0.99),
-	       1000.0 * (double)delays->count / measured_ms);
 	return EXIT_DONE;
 }

@@ -18,13 +18,18 @@
 #define DESK_TAKE_MAX     64
 
 enum desk_type { DESK_TICK, DESK_QUOTE, DESK_BOOK, DESK_PAGE };
+enum desk_route { DESK_SHM, DESK_UDP, DESK_PORT };
 /** apus_take_many() without and with infos, apus_take_next(), and apus_take(). */
 enum desk_call { DESK_VALUES, DESK_INFOS, DESK_NEXT, DESK_LOANS };
 
 struct desk_options {
 	int type; /* enum desk_type */
 	int topic_count, rate, burst;
-	int is_udp;
+	int route;    /* enum desk_route */
+	int is_flood; /* each burst follows the poll after the one before */
+	uint32_t
+		window; /* set by a carrier without flow control: the most samples that a flood has under way */
+	const char *settings[16]; /* of this side */
 	/* Only Apus has the rest. */
 	int call;       /* enum desk_call */
 	int has_last;   /* the writers keep each symbol's last value for late readers */
@@ -32,7 +37,6 @@ struct desk_options {
 	int has_filter; /* which every sample passes */
 	int has_standby; /* each topic has a silent second writer, exclusive ownership and a deadline */
 	int has_waitset; /* the loop asks a waitset which readers have samples */
-	const char *settings[16];
 };
 
 /** How every sample begins. */
@@ -65,13 +69,25 @@ void flat_sent(void);
 /** Copies a message out of the carrier's memory, and calls desk_arrived(). */
 void flat_deliver(const void *message, size_t bytes);
 
+/** A datagram has records, each a word with the length of its message, and then that message. */
+struct flat_datagram {
+	size_t length;
+	_Alignas(8) uint8_t bytes[1472];
+};
+/** Adds the record of an event. If that does not fit, carrier_poll() first sends the datagram and empties it. */
+void flat_gather(struct flat_datagram *datagram, const struct desk_event *event);
+/** Delivers the records of a datagram. */
+void flat_scatter(const uint8_t *bytes, size_t length);
+
 /* ---- the carrier ---- */
 
 const char *carrier_version(void);
 /** Runs before the reader's process is forked. */
 void carrier_prepare(void);
-/** Returns when all topics are matched. */
+/** The writer's side opens first, because the client of a memif needs its server. */
 void carrier_open(bool is_reader);
+/** Returns when all topics are matched. */
+void carrier_match(bool is_reader);
 void carrier_close(void);
 /** One iteration of the carrier's own work. */
 void carrier_poll(void);

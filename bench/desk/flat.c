@@ -66,3 +66,26 @@ void flat_deliver(const void *message, size_t bytes)
 	count_symbol(&incoming);
 	desk_arrived(&incoming.head);
 }
+
+void flat_gather(struct flat_datagram *datagram, const struct desk_event *event)
+{
+	uint32_t bytes;
+	const void *message = flat_encode(event, &bytes);
+
+	if (datagram->length + 8 + bytes > sizeof(datagram->bytes))
+		carrier_poll();
+	memcpy(datagram->bytes + datagram->length, &(uint64_t){bytes}, 8);
+	memcpy(datagram->bytes + datagram->length + 8, message, bytes);
+	datagram->length += 8 + bytes;
+	flat_sent();
+}
+
+void flat_scatter(const uint8_t *bytes, size_t length)
+{
+	uint64_t message_bytes;
+
+	for (size_t at = 0; at < length; at += 8 + message_bytes) {
+		memcpy(&message_bytes, bytes + at, 8);
+		flat_deliver(bytes + at + 8, message_bytes);
+	}
+}

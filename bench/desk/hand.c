@@ -12,9 +12,9 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 
-#define RING_BYTES     (256 << 10)
-#define RECORD_MAX     (DESK_SAMPLE_BYTES + 64) /* the last record of a lap overhangs the ring */
-#define DATAGRAM_BYTES 1472
+#define RING_BYTES    (256 << 10)
+#define RECORD_MAX    (DESK_SAMPLE_BYTES + 64) /* the last record of a lap overhangs the ring */
+#define SOCKET_WINDOW 1024
 
 static struct ring {
 	_Alignas(128) _Atomic uint64_t consumed;
@@ -23,8 +23,7 @@ static struct ring {
 
 static uint64_t positions[DESK_TOPICS_MAX], limits[DESK_TOPICS_MAX];
 static int sender, receiver;
-static _Alignas(8) uint8_t datagram[DATAGRAM_BYTES];
-static size_t gathered_bytes;
+static struct flat_datagram datagram;
 
 const char *carrier_version(void)
 {
@@ -37,6 +36,7 @@ void carrier_prepare(void)
 	socklen_t address_bytes = sizeof(address);
 	const int buffer_bytes = 8 << 20;
 
+	desk.window = desk.route == DESK_UDP ? SOCKET_WINDOW : 0;
 	rings = mmap(NULL, (size_t)desk.topic_count * sizeof(*rings), PROT_READ | PROT_WRITE,
 		     MAP_SHARED | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
 	sender = socket(AF_INET, SOCK_DGRAM, 0);
@@ -56,6 +56,11 @@ void carrier_open(bool is_reader)
 		(void)((const volatile uint8_t *)rings)[at];
 }
 
+void carrier_match(bool is_reader)
+{
+	(void)is_reader;
+}
+
 void carrier_close(void)
 {
 }
@@ -72,18 +77,9 @@ static uint64_t behind(uint64_t position, uint64_t message_bytes)
 
 void carrier_poll(void)
 {
-	if (gathered_bytes && send(sender, datagram, gathered_bytes, 0) < 0)
+	if (datagram.length && send(sender, datagram.bytes, datagram.length, 0) < 0)
 		die("cannot send");
-	gathered_bytes = 0;
-}
-
-static void gather(const void *message, uint64_t bytes)
-{
-	if (gathered_bytes + 8 + bytes > DATAGRAM_BYTES)
-		carrier_poll();
-	memcpy(datagram + gathered_bytes, &bytes, 8);
-	memcpy(datagram + gathered_bytes + 8, message, bytes);
-	gathered_bytes += 8 + bytes;
+	datagram.length = 0;
 }
 
 static void append(uint32_t topic, const void *message, uint64_t bytes)
@@ -104,13 +100,15 @@ static void append(uint32_t topic, const void *message, uint64_t bytes)
 
 void carrier_write(const struct desk_event *event)
 {
+	const void *message;
 	uint32_t bytes;
-	const void *message = flat_encode(event, &bytes);
 
-	if (desk.is_udp)
-		gather(message, bytes);
-	else
-		append(event->topic, message, bytes);
+	if (desk.route == DESK_UDP) {
+		flat_gather(&datagram, event);
+		return;
+	}
+	message = flat_encode(event, &bytes);
+	append(event->topic, message, bytes);
 	flat_sent();
 }
 
@@ -135,18 +133,14 @@ static void read_ring(uint32_t topic)
 
 static void read_socket(void)
 {
-	const ssize_t end = recv(receiver, datagram, sizeof(datagram), MSG_DONTWAIT);
-	uint64_t bytes;
+	const ssize_t length = recv(receiver, datagram.bytes, sizeof(datagram.bytes), MSG_DONTWAIT);
 
-	for (ssize_t at = 0; at < end; at += 8 + (ssize_t)bytes) {
-		memcpy(&bytes, datagram + at, 8);
-		flat_deliver(datagram + at + 8, bytes);
-	}
+	flat_scatter(datagram.bytes, length > 0 ? (size_t)length : 0);
 }
 
 void carrier_read(void)
 {
-	if (desk.is_udp)
+	if (desk.route == DESK_UDP)
 		read_socket();
 	else
 		for (int topic = 0; topic < desk.topic_count; topic++)

@@ -11,18 +11,14 @@
  * With frames.samples = N, a stream puts up to N samples into each frame, and sends the frames in bursts.
  */
 #include "bench/common/common.h"
-#include "dataplane/io/dpdk/kernel/fanout.h"
+#include "bench/peers/bare_port.h"
 #include "peer.h"
 
-#include <errno.h>
-#include <rte_dev.h>
-#include <rte_eal.h>
 #include <rte_ethdev.h>
 #include <rte_ip.h>
 #include <rte_mbuf.h>
 #include <rte_udp.h>
 #include <rte_version.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,10 +26,6 @@
 #define BURST        64
 #define PACKED_BURST 32
 #define ENDS_MAX     32
-#define FRAMES       8192
-#define ROOM_BYTES   (4096 - 64 - 128) /* what AF_XDP's pool wants */
-#define DESCRIPTORS  1024
-#define CACHED       250    /* buffers a core, as of testpmd */
 #define ETHER_TYPE   0x88b5 /* for experiments */
 
 /* What RTPS puts in front of a single sample: header, INFO_DST, INFO_TS, DATA, encapsulation. */
@@ -60,7 +52,6 @@ static struct endpoint *ends[ENDS_MAX];
 static uint32_t end_count;
 static struct rte_mempool *pool;
 static uint16_t port;
-static bool is_open;
 
 /* ---- opening ---- */
 
@@ -72,74 +63,6 @@ static const char *setting(const struct peer_options *o, const char *name)
 		if (strncmp(o->settings[i], name, length) == 0 && o->settings[i][length] == '=')
 			return o->settings[i] + length + 1;
 	return NULL;
-}
-
-static void start_eal(void)
-{
-	char cores[32];
-	char *argv[] = {"frames",
-			"--no-huge",
-			"--no-shconf",
-			"-m",
-			"128",
-			"--no-telemetry",
-			"--no-pci",
-			"--iova-mode=va",
-			"--log-level=error",
-			"--lcores",
-			cores,
-			NULL};
-
-	snprintf(cores, sizeof(cores), "0@%d", sched_getcpu()); /* where this side is pinned */
-	if (rte_eal_init((int)(sizeof(argv) / sizeof(argv[0])) - 1, argv) < 0)
-		die("DPDK does not start");
-}
-
-/* AF_XDP wants buffers without gaps between them. */
-static struct rte_mempool *make_pool(void)
-{
-	struct rte_pktmbuf_pool_private about = {.mbuf_data_room_size = ROOM_BYTES};
-	struct rte_mempool *p = rte_mempool_create_empty(
-		"frames", FRAMES, sizeof(struct rte_mbuf) + ROOM_BYTES, CACHED, sizeof(about),
-		SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_SPREAD);
-
-	if (!p || rte_mempool_set_ops_byname(p, "ring_sp_sc", NULL) != 0)
-		return NULL;
-	rte_pktmbuf_pool_init(p, &about);
-	if (rte_mempool_populate_default(p) < 0)
-		return NULL;
-	rte_mempool_obj_iter(p, rte_pktmbuf_init, NULL);
-	return p;
-}
-
-/* As Apus has it: without AF_PACKET's fan-out group, which costs time for each frame. */
-static void plug(void *device, bool is_without_fanout)
-{
-	char name[64];
-	const char *arguments = strchr(device, ',');
-
-	(void)is_without_fanout;
-	snprintf(name, sizeof(name), "%.*s", (int)strcspn(device, ","), (const char *)device);
-	errno = 0;
-	if (rte_eal_hotplug_add("vdev", name, arguments ? arguments + 1 : "") != 0 ||
-	    rte_eth_dev_get_port_by_name(name, &port) != 0)
-		die("the port cannot be opened");
-}
-
-static void start_port(const char *device)
-{
-	struct rte_eth_conf conf = {0};
-	uint16_t rx = DESCRIPTORS, tx = DESCRIPTORS;
-
-	pool = make_pool();
-	errno = 0;
-	if (!pool || !apus_dpdk_without_fanout(plug, (void *)(uintptr_t)device) ||
-	    rte_eth_dev_configure(port, 1, 1, &conf) != 0 ||
-	    rte_eth_dev_adjust_nb_rx_tx_desc(port, &rx, &tx) != 0 ||
-	    rte_eth_rx_queue_setup(port, 0, rx, SOCKET_ID_ANY, NULL, pool) != 0 ||
-	    rte_eth_tx_queue_setup(port, 0, tx, SOCKET_ID_ANY, NULL) != 0 ||
-	    rte_eth_dev_start(port) != 0)
-		die("the port cannot be opened");
 }
 
 static void dress_as_udp(struct endpoint *e, const char *mac)
@@ -172,11 +95,8 @@ static void *frames_open(const struct peer_options *o)
 
 	if (!e || !device || end_count == ENDS_MAX)
 		return NULL;
-	if (!is_open) {
-		start_eal();
-		start_port(device);
-		is_open = true;
-	}
+	if (!pool)
+		pool = bare_port_open(device, &port);
 	for (const char *c = o->topic; *c; c++)
 		hash = hash * 33 + (uint8_t)*c;
 	e->options = *o;

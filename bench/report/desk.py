@@ -1,13 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rows of scripts/bench about a desk's feed (bench/desk/desk.h): several topics, random bursts, and one loop."""
 
-import plot
-from compare import Column, Group, Result, Row, settings
+import os
 
-HAND, AERON, APUS = "by hand", "Aeron", "Apus"
-BY_POLL = f"{APUS}, send.thread = worker"
+import bench_transports
+import plot
+from compare import Column, Group, Link, Result, Row, settings
+
+HAND, FRAMES, AERON, APUS = "by hand", "bare frames", "Aeron", "Apus"
+BY_POLL, WAITSET, URING = f"{APUS}, send.thread = worker", f"{APUS}, waitset", f"{APUS}, io_uring, send.thread = worker"
 BURSTS = ["--burst", "8"]
 ROUTES = {"shared memory": "shm", "UDP": "udp"}
+PORTS = ("memif", "AF_XDP")
 # The rates of the plot. A row without --rate has USUAL_RATE.
 RATES = {30_000: "30 k", 100_000: "100 k", 300_000: "300 k", 1_000_000: "1 M"}
 USUAL_RATE = 100_000
@@ -18,7 +22,8 @@ def feed(kind: str, topics: int = 1, *options: str) -> list[str]:
 
 
 QUOTES = feed("quote", 16, "--last", *BURSTS)
-LEADING, TICKS = "quotes in bursts, 16 topics", "ticks in bursts"
+LEADING, TICKS, FLOOD = "quotes in bursts, 16 topics", "ticks in bursts", "highest rate of quotes, 16 topics"
+FLOODED = feed("quote", 16, "--burst", "16", "--flood")
 SHARED_MEMORY = {
     "single ticks": feed("tick"),
     TICKS: feed("tick", 1, *BURSTS),
@@ -27,13 +32,17 @@ SHARED_MEMORY = {
     "quotes in bursts, 64 topics": feed("quote", 64, "--last", *BURSTS),
     "books in bursts, 16 topics": feed("book", 16, *BURSTS),
     "1 KiB in bursts": feed("page", 1, *BURSTS),
+    FLOOD: FLOODED,
 }
 UDP = {
     "single ticks at 20 k/s": feed("tick", 1, "--rate", "20000"),
     TICKS: feed("tick", 1, *BURSTS),
     "single ticks at 500 k/s": feed("tick", 1, "--rate", "500000"),
     LEADING: QUOTES,
+    FLOOD: FLOODED,
 }
+PORT = {name: SHARED_MEMORY[name]
+        for name in (TICKS, LEADING, "quotes in bursts, 64 topics", "books in bursts, 16 topics", FLOOD)}
 # Further ways to read the leading feed in shared memory. The references have no counterpart.
 VARIANTS = {
     "infos": ["--call", "infos"],
@@ -55,13 +64,25 @@ def contenders(transport: str, name: str, options: list[str], more: dict[str, li
               for label, words in ways.items())]
 
 
-def rows(_: str) -> list[Row]:
+def over_port(port: str, name: str, build: str) -> list[Row]:
+    device, link = (bench_transports.memif("desk"), None) if port == "memif" else (bench_transports.XDP, Link(True))
+    topic, options = f"{port}, {name}", [*PORT[name], "--route", "port"]
+    ways = {APUS: [], BY_POLL: settings("send.thread=worker"), WAITSET: ["--waitset"]}
+    ours = options + settings(*bench_transports.over_port(device, build)[1])
+    return [Row(topic, FRAMES, "desk_frames", options + settings("dpdk.port=" + device), modes=("stream",), link=link),
+            *(Row(topic, label, "desk_apus", ours + words, FRAMES, ("stream",), link)
+              for label, words in ways.items() if label == APUS or name == LEADING)]
+
+
+def rows(build: str) -> list[Row]:
     variants = {f"{APUS}, {name}": words for name, words in VARIANTS.items()}
-    return [*(row for name, options in SHARED_MEMORY.items()
-              for row in contenders("shared memory", name, options, variants if name == LEADING else {})),
+    senders = {BY_POLL: settings("send.thread=worker"), URING: settings("send.thread=worker", "transport=io_uring")}
+    has_dpdk = os.path.exists(bench_transports.program("desk_frames", build))
+    return [*(row for port in PORTS * has_dpdk for name in PORT for row in over_port(port, name, build)),
             *(row for name, options in UDP.items()
-              for row in contenders("UDP", name, options,
-                                    {BY_POLL: settings("send.thread=worker")} if "bursts" in name else {}))]
+              for row in contenders("UDP", name, options, senders if "bursts" in name else {})),
+            *(row for name, options in SHARED_MEMORY.items()
+              for row in contenders("shared memory", name, options, variants if name == LEADING else {}))]
 
 
 def is_in_table(topic: str) -> bool:
@@ -76,7 +97,7 @@ def name_at(rate: int) -> str:
 def manual_rows(build: str) -> list[Row]:
     """The rows of the manual's table, and then the other rates of its plot."""
     return [*(row for row in rows(build)
-              if is_in_table(row.topic) and row.label in (HAND, AERON, APUS, BY_POLL, f"{APUS}, waitset")),
+              if is_in_table(row.topic) and row.label in (HAND, FRAMES, AERON, APUS, BY_POLL, URING, WAITSET)),
             *(row for transport in ROUTES for rate in RATES if rate != USUAL_RATE
               for row in contenders(transport, name_at(rate), [*QUOTES, "--rate", str(rate)], {}))]
 
@@ -94,4 +115,5 @@ def draw(panels: dict[str, list[Result]]) -> str:
                       for title, found in panels.items() for name in ("p50", "p99")})
 
 
-GROUPS = {"desk": Group(rows, (Column("Delay, p50", "stream", "p50_ns"), Column("p99", "stream", "p99_ns")))}
+GROUPS = {"desk": Group(rows, (Column("Delay, p50", "stream", "p50_ns"), Column("p99", "stream", "p99_ns"),
+                               Column("Rate", "stream", "samples_per_second")), stretch=5)}

@@ -10,7 +10,6 @@
 #include "start.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <getopt.h>
 #include <pthread.h>
 #include <sched.h>
@@ -224,22 +223,6 @@ static bool is_matched(const struct side *s)
 				return false;
 	}
 	return true;
-}
-
-/* Before anything of this side is opened. */
-static void enter_netns(const char *name)
-{
-	char path[128];
-	int fd;
-
-	if (!name)
-		return;
-	snprintf(path, sizeof(path), "/run/netns/%s", name);
-	errno = 0;
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0 || setns(fd, CLONE_NEWNET) != 0)
-		die(path);
-	close(fd);
 }
 
 static void open_side(struct side *s)
