@@ -25,6 +25,7 @@
 #include "dataplane/worker/write_ring.h"
 #include "shm/kernel.h"
 
+#include <apus/udp.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -97,33 +98,6 @@ static void make_prefix(struct apus_prefix *prefix)
 }
 
 /* --- queues and workers -------------------------------------------------------------------------- */
-
-static void queue_config(const struct apus_participant *p, struct apus_dp_queue_config *q)
-{
-	static const enum apus_dp_queue_kind kinds[] = {
-		/* io_uring adds to a round trip (docs/reference/benchmarks.md). */
-		[APUS_CTL_TRANSPORT_AUTO] = APUS_DP_QUEUE_SOCKET,
-		[APUS_CTL_TRANSPORT_URING] = APUS_DP_QUEUE_URING,
-		[APUS_CTL_TRANSPORT_SOCKET] = APUS_DP_QUEUE_SOCKET,
-		[APUS_CTL_TRANSPORT_DPDK] = APUS_DP_QUEUE_DPDK,
-		[APUS_CTL_TRANSPORT_WORKER] = APUS_DP_QUEUE_WORKER,
-	};
-
-	apus_dp_queue_config_default(q);
-	q->kind = kinds[p->config.transport];
-	memcpy(q->interfaces, p->interfaces, p->interface_count * sizeof(q->interfaces[0]));
-	q->interface_count = (uint32_t)p->interface_count;
-	q->bind_any = !p->net->bind_home;
-	q->rx_buffer_count = p->config.rx_buffer_count;
-	q->sndbuf_bytes = p->config.socket_send_bytes;
-	q->rcvbuf_bytes = p->config.socket_receive_bytes;
-	q->multicast_ttl = (uint8_t)p->config.multicast_ttl;
-	q->segment = p->config.segment;
-	q->gro = p->config.gro;
-	q->busy_poll = p->config.busy_poll;
-	q->timestamps = (uint8_t)p->config.rx_timestamps;
-	q->sqpoll_core = p->config.uring_sqpoll;
-}
 
 /* A thread that sleeps when idle is woken for each burst, which takes longer than touching a page for the first
  * time: its memory need not be touched before. */
@@ -271,7 +245,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 		return rc;
 	p->net->ports = claim.ports;
 	p->net->participant_idx = claim.participant_idx;
-	queue_config(p, &q);
+	apus_ctl_domain_queue_config(p, &q);
 	q.kind = APUS_DP_QUEUE_SOCKET; /* control sleeps: batches and rings buy it nothing */
 	q.sqpoll_core = -1;
 	q.gro = false;
@@ -288,7 +262,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 		goto release;
 	claim.meta_fd = -1;
 	for (uint32_t i = 0; i < p->config.worker_count; i++) {
-		queue_config(p, &q);
+		apus_ctl_domain_queue_config(p, &q);
 		q.worker_idx = i;
 		q.adopt_fd = i == 0 && !p->net->port && claim.user_fd >= 0;
 		q.unicast_fd = claim.user_fd;
@@ -316,7 +290,7 @@ static int open_relayed(struct apus_participant *p, char *why, size_t why_bytes)
 	struct apus_dp_queue_config meta, user;
 	int rc;
 
-	queue_config(p, &meta);
+	apus_ctl_domain_queue_config(p, &meta);
 	user = meta;
 	meta.timestamps = APUS_DP_TIMESTAMPS_OFF;
 	rc = apus_ctl_domain_claim_relayed(p, &meta, &user, queues, why, why_bytes);
@@ -906,6 +880,9 @@ int apus_participant_destroy(struct apus_participant *participant)
 		return APUS_EDEADLK;
 	apus_ctl_backlog_drain(participant); /* readers ignore a writer that has ended */
 	apus_ctl_domain_delete_entities(participant);
+	for (uint32_t i = 0; i < participant->worker_count; i++)
+		while (participant->workers[i]->plain_ports)
+			apus_udp_close(participant->workers[i]->plain_ports);
 	stop_control(participant);
 	pthread_mutex_lock(&participant->lock);
 	/* The disposals of the writers, which wait in a batch, name their last samples. */

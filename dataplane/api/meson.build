@@ -8,6 +8,7 @@ dataplane_sources += files(
   'publisher.c',
   'reader.c',
   'status.c',
+  'udp.c',
   'value.c',
   'wait.c',
   'write_ring.c',

@@ -32,6 +32,7 @@ struct apus_dp_writer;
 struct apus_dp_reader_state;
 struct apus_dp_sleeper;
 struct apus_dp_write_ring;
+struct apus_udp;
 struct apus_wire_tally;
 
 /** A worker reads from so many peers in shared memory. Further peers use the network. */
@@ -216,7 +217,8 @@ struct apus_dp_worker {
 	struct apus_dp_timer shm_timer;
 	struct apus_dp_writer *stalled;         /* writer/stall.h */
 	struct apus_dp_write_ring *write_rings; /* worker/write_ring.h */
-	struct apus_dp_target busy_rings;       /* those of them that a poll visits */
+	struct apus_udp *plain_ports;           /* worker/plain.h */
+	struct apus_dp_target busy_rings;       /* the write rings that a poll visits */
 	bool has_backlog; /* since the last poll, a take of a whole run has left samples behind */
 	uint32_t other_matches; /* of its readers and writers, that are not through shared memory */
 	bool has_shared;        /* some match has been */

@@ -235,6 +235,11 @@ static bool bond_has_unsent(struct apus_dp_queue *q)
 	return false;
 }
 
+static uint64_t bond_overflows(struct apus_dp_queue *q)
+{
+	return apus_dp_queue_overflows(of(q)->below[0]) + apus_dp_queue_overflows(of(q)->below[1]);
+}
+
 static int bond_queue_open(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			   char *why, size_t why_bytes, struct apus_dp_queue **queue_out)
 {
@@ -246,6 +251,7 @@ static int bond_queue_open(struct apus_dp_port *port, const struct apus_dp_queue
 						     .join = bond_join,
 						     .leave = bond_leave,
 						     .fd = bond_fd,
+						     .overflows = bond_overflows,
 						     .set_interfaces = bond_set_interfaces,
 						     .close = bond_queue_close};
 	struct apus_dp_queue_config c = *config;

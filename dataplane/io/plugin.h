@@ -18,7 +18,7 @@
 #include <sched.h>
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 18
+#define APUS_DP_PLUGIN_VERSION 19
 /** Most queues on one port. */
 #define APUS_DP_PORT_QUEUES_MAX 130
 /** Frames that one poll takes from a device; all may be for the same queue. */

@@ -238,6 +238,11 @@ struct apus_dp_queue_config {
 	bool is_patient;
 	/* Of a port: which worker polls the queue. That chooses the queue pair. */
 	uint32_t worker_idx;
+	struct apus_dp_addr source; /* its groups are joined for this sender only; family 0: any */
+	/* Of a port: the application empties the queue, at any pace (dpdk/plain.c). At least queue_length
+	 * datagrams can wait in it; 0: as many as the port can spare. */
+	bool is_plain;
+	uint32_t queue_length;
 };
 
 /** What happened on a queue. Written under the turn, read by anybody. */
@@ -458,14 +463,14 @@ static inline void apus_dp_queue_set_interfaces(struct apus_dp_queue *q,
  * Returns a descriptor that polls readable while datagrams wait in the kernel; for sleeping after
  * apus_dp_queue_rx() returned 0. The queue's own: do not close or read it. The first call makes the
  * kernel track readiness, which costs each datagram a little: pollers that never sleep do not call
- * it. Under the turn. Returns APUS_EIO if the kernel refuses.
+ * it. It is an epoll set, to which worker/plain.c adds. Under the turn. Returns APUS_EIO if the kernel refuses.
  */
 static inline int apus_dp_queue_fd(struct apus_dp_queue *q)
 {
 	return q->ops->fd(q);
 }
 
-/** Datagrams that the kernel has dropped at the queue's sockets. Any thread; makes system calls. */
+/** Datagrams that have found the queue's sockets, or a plain queue of a port, full. Any thread; makes system calls. */
 static inline uint64_t apus_dp_queue_overflows(struct apus_dp_queue *q)
 {
 	return q->ops->overflows ? q->ops->overflows(q) : 0;

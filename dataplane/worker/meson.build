@@ -3,6 +3,7 @@ dataplane_sources += files(
   'ending.c',
   'exit.c',
   'fd.c',
+  'plain.c',
   'poll.c',
   'replay.c',
   'sleep.c',

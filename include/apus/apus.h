@@ -35,6 +35,7 @@
 #include <apus/group.h>     /* coherent sets */
 #include <apus/user_data.h> /* your own bytes in discovery */
 #include <apus/ros.h>       /* ROS 2 nodes */
+#include <apus/udp.h>       /* your own datagrams on the same network port */
 
 /* For tools, bridges and language bindings. */
 #include <apus/type.h>

@@ -23,6 +23,7 @@
 #include <apus/cpp/result.hpp>
 #include <apus/cpp/ros.hpp>
 #include <apus/cpp/type.hpp>
+#include <apus/cpp/udp.hpp>
 #include <apus/cpp/waitset.hpp>
 #include <apus/cpp/writer.hpp>
 

@@ -49,8 +49,7 @@ static int create_raw_reader(struct apus_participant *p, const struct apus_endpo
 	return rc ? rc : apus_ctl_raw_reader_create(p, o, kind, handler, reader_out);
 }
 
-/* Copies the options of a program of any release into a zeroed struct of this one. */
-static int read_options(const void *given, size_t min_bytes, void *out, size_t out_bytes)
+int apus_ctl_read_options(const void *given, size_t min_bytes, void *out, size_t out_bytes)
 {
 	size_t bytes;
 
@@ -99,7 +98,7 @@ int apus_ctl_read_writer_options(const struct apus_writer_options *given,
 				 struct apus_endpoint_options *common_out,
 				 struct apus_writer_options *o)
 {
-	const int rc = read_options(given, WRITER_BYTES_MIN, o, sizeof(*o));
+	const int rc = apus_ctl_read_options(given, WRITER_BYTES_MIN, o, sizeof(*o));
 
 	*common_out = (struct apus_endpoint_options){.topic = o->topic,
 						     .type = o->type,
@@ -145,7 +144,7 @@ int apus_ctl_read_reader_options(const struct apus_reader_options *given,
 				 struct apus_ctl_reader_kind *kind_out)
 {
 	struct apus_reader_options o = {0};
-	const int rc = read_options(given, READER_BYTES_MIN, &o, sizeof(o));
+	const int rc = apus_ctl_read_options(given, READER_BYTES_MIN, &o, sizeof(o));
 	const char *conflict = find_conflict(&o);
 
 	*common_out =

@@ -14,6 +14,7 @@ control_sources += files(
   'reader_limits.c',
   'resume.c',
   'rules.c',
+  'udp.c',
   'user_data.c',
   'watch.c',
   'writer.c',

@@ -10,6 +10,7 @@
 #include "control/participant/net/feeds.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
+#include "dataplane/worker/plain.h"
 #include "wire/rtps/quirks.h"
 
 #include <errno.h>
@@ -184,6 +185,9 @@ static void tell_queue(struct apus_participant *p, struct apus_dp_worker *w)
 	apus_dp_out_flush(&w->out);
 	apus_dp_out_interface(&w->out, -1); /* paths.c chooses again */
 	apus_dp_queue_set_interfaces(w->config.queue, p->interfaces, (uint32_t)p->interface_count);
+	for (const struct apus_udp *udp = w->plain_ports; udp; udp = udp->next)
+		apus_dp_queue_set_interfaces(udp->queue, p->interfaces,
+					     (uint32_t)p->interface_count);
 	apus_dp_worker_end_turn(w);
 }
 

@@ -89,6 +89,8 @@ void apus_ctl_domain_close_port(struct apus_participant *p);
 /** Chooses a participant index whose UDP ports are free on the port, and keeps them; no socket is bound. */
 int apus_ctl_domain_claim_on_port(struct apus_participant *p, char *why, size_t why_bytes,
 				  struct apus_dp_port_claim *claim_out);
+/** How the settings want a worker's queue, without its port and groups. */
+void apus_ctl_domain_queue_config(const struct apus_participant *p, struct apus_dp_queue_config *q);
 /** Opens a queue: of the port, of the worker process, or of the kernel's sockets. */
 int apus_ctl_domain_open_queue(struct apus_participant *p, const struct apus_dp_queue_config *q,
 			       char *why, size_t why_bytes, struct apus_dp_queue **queue_out);

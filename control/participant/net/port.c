@@ -122,6 +122,33 @@ int apus_ctl_domain_claim_on_port(struct apus_participant *p, char *why, size_t 
 	return APUS_EADDRINUSE;
 }
 
+void apus_ctl_domain_queue_config(const struct apus_participant *p, struct apus_dp_queue_config *q)
+{
+	static const enum apus_dp_queue_kind kinds[] = {
+		/* io_uring adds to a round trip (docs/reference/benchmarks.md). */
+		[APUS_CTL_TRANSPORT_AUTO] = APUS_DP_QUEUE_SOCKET,
+		[APUS_CTL_TRANSPORT_URING] = APUS_DP_QUEUE_URING,
+		[APUS_CTL_TRANSPORT_SOCKET] = APUS_DP_QUEUE_SOCKET,
+		[APUS_CTL_TRANSPORT_DPDK] = APUS_DP_QUEUE_DPDK,
+		[APUS_CTL_TRANSPORT_WORKER] = APUS_DP_QUEUE_WORKER,
+	};
+
+	apus_dp_queue_config_default(q);
+	q->kind = kinds[p->config.transport];
+	memcpy(q->interfaces, p->interfaces, p->interface_count * sizeof(q->interfaces[0]));
+	q->interface_count = (uint32_t)p->interface_count;
+	q->bind_any = !p->net->bind_home;
+	q->rx_buffer_count = p->config.rx_buffer_count;
+	q->sndbuf_bytes = p->config.socket_send_bytes;
+	q->rcvbuf_bytes = p->config.socket_receive_bytes;
+	q->multicast_ttl = (uint8_t)p->config.multicast_ttl;
+	q->segment = p->config.segment;
+	q->gro = p->config.gro;
+	q->busy_poll = p->config.busy_poll;
+	q->timestamps = (uint8_t)p->config.rx_timestamps;
+	q->sqpoll_core = p->config.uring_sqpoll;
+}
+
 int apus_ctl_domain_open_queue(struct apus_participant *p, const struct apus_dp_queue_config *q,
 			       char *why, size_t why_bytes, struct apus_dp_queue **queue_out)
 {

@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "control/participant/durability/durability.h"
 #include "dataplane/api/observe.h"
+#include "dataplane/worker/plain.h"
 
 #include "control/filter/filter.h"
 
@@ -27,7 +28,7 @@
 /* Driven workers that one wait polls, at most; the others have to be polled by the application. */
 #define DRIVEN_MAX 16
 
-enum kind { GUARD, STATUS, READ };
+enum kind { GUARD, STATUS, READ, DATAGRAM };
 
 /* Held by whoever ends a condition, a waitset or the endpoint of a condition, so that two of these may go in
  * different threads at the same time. */
@@ -68,10 +69,11 @@ struct apus_condition {
 	pthread_mutex_t lock;
 	struct attachment *attachments;
 	_Atomic bool triggered; /* guard */
-	/* Both NULL: a guard, or the endpoint is gone. */
+	/* All NULL: a guard, or the endpoint is gone. */
 	struct apus_writer *writer;
 	struct apus_reader *reader;
-	uint32_t mask; /* of statuses; READ: data available */
+	struct apus_udp *udp;
+	uint32_t mask; /* of statuses; READ and DATAGRAM: data available */
 	const struct apus_observer *observer;
 	struct apus_select select;
 	bool takes_any; /* READ: it has neither a selection nor a query */
@@ -225,6 +227,24 @@ int apus_reader_read_condition(struct apus_reader *reader, const struct apus_sel
 	return 0;
 }
 
+int apus_udp_condition(struct apus_udp *udp, struct apus_condition **condition_out)
+{
+	struct apus_condition *c;
+
+	if (!udp || !condition_out)
+		return apus_fail_argument();
+	if (!apus_dp_alive(udp->fork_count))
+		return APUS_ECLOSED;
+	c = new_condition(DATAGRAM);
+	if (!c)
+		return APUS_ENOMEM;
+	c->udp = udp;
+	c->mask = APUS_STATUS_DATA_AVAILABLE;
+	enlist(c, udp->participant, &udp->conditions);
+	*condition_out = c;
+	return 0;
+}
+
 int apus_guard_condition(struct apus_condition **condition_out)
 {
 	struct apus_condition *c;
@@ -286,6 +306,10 @@ bool apus_condition_triggered(struct apus_condition *condition)
 	pthread_mutex_lock(&condition->lock);
 	if (condition->kind == READ) {
 		is = condition->reader && has_samples(condition);
+	} else if (condition->udp) {
+		apus_dp_worker_take_data_turn(condition->udp->worker);
+		is = apus_dp_plain_has_datagram(condition->udp);
+		apus_dp_worker_end_turn(condition->udp->worker);
 	} else if (condition->writer || condition->reader) {
 		if (condition->writer)
 			apus_dp_writer_totals(condition->writer, condition->mask, totals);
@@ -321,6 +345,15 @@ int apus_read_where(struct apus_condition *condition, struct apus_sample *sample
 
 /* --- joining -------------------------------------------------------------------------------------- */
 
+/* Only the worker walks these watches, so its lock suffices. Its next poll adds the port to its descriptor. */
+static void watch_udp(struct apus_udp *udp, struct apus_dp_watch *watch, uint32_t mask)
+{
+	apus_dp_worker_take_turn(udp->worker);
+	apus_dp_watched_set(&udp->watched, watch, mask);
+	apus_dp_worker_end_turn(udp->worker);
+	apus_dp_worker_wake(udp->worker);
+}
+
 /* Puts a watch on the condition's endpoint, or takes it off. Under the condition's lock. */
 static void set_watch(struct apus_condition *c, struct apus_dp_watch *watch, uint32_t mask)
 {
@@ -328,6 +361,8 @@ static void set_watch(struct apus_condition *c, struct apus_dp_watch *watch, uin
 		apus_ctl_domain_watch_writer(c->writer, watch, mask);
 	else if (c->reader)
 		apus_ctl_domain_watch_reader(c->reader, watch, mask);
+	else if (c->udp)
+		watch_udp(c->udp, watch, mask);
 }
 
 /* Under the condition's lock. A condition is in few waitsets, a waitset may have thousands of conditions. */
@@ -344,6 +379,8 @@ static struct apus_dp_worker *worker_of(const struct apus_condition *c)
 {
 	if (c->writer)
 		return c->writer->worker;
+	if (c->udp)
+		return c->udp->worker;
 	return c->reader ? c->reader->worker : NULL;
 }
 
@@ -485,6 +522,8 @@ static struct apus_participant *participant_of(const struct apus_condition *c)
 {
 	if (c->writer)
 		return c->writer->participant;
+	if (c->udp)
+		return c->udp->participant;
 	return c->reader ? c->reader->participant : NULL;
 }
 
@@ -529,6 +568,7 @@ void apus_ctl_domain_conditions_end(struct apus_participant *p, struct apus_cond
 			leave_endpoint(a);
 		c->writer = NULL;
 		c->reader = NULL;
+		c->udp = NULL;
 		pthread_mutex_lock(&p->lock);
 		delist(c);
 		pthread_mutex_unlock(&p->lock);

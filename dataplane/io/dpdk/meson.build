@@ -5,7 +5,7 @@ dpdk_dep = dependency('libdpdk', required: get_option('dpdk'))
 if not dpdk_dep.found()
   subdir_done()
 endif
-dpdk_sources = ['device.c', 'eal.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pci.c',
+dpdk_sources = ['device.c', 'eal.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pci.c', 'plain.c',
   'plugin.c', 'poll.c', 'pool.c', 'port.c', 'queue.c', 'region.c', 'send.c', 'settings.c', 'stats.c',
   'wanted.c', 'xdp.c', 'driver/quirks.c', 'kernel/fanout.c', 'kernel/xsk.c',
   'kernel/descriptors.c', 'kernel/listener.c', 'kernel/privileges.c', 'kernel/trial.c']

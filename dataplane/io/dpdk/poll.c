@@ -136,13 +136,28 @@ static inline bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
 	return true;
 }
 
+static APUS_NOINLINE bool hand_over_plain(struct apus_dpdk_pair *pair, uint8_t place_idx,
+					  const struct apus_dpdk_item *item)
+{
+	struct apus_dpdk_channel *c = pair->channel[place_idx];
+
+	if (!apus_dpdk_plain_has_room(pair, c, &item->hold) || !hand_over(pair, place_idx, item)) {
+		apus_counter_add(&c->plain_overflows, 1);
+		return false;
+	}
+	c->plain_frames += item->hold.frame != NULL;
+	return true;
+}
+
 static inline void hand_or_drop(struct apus_dpdk_pair *pair, uint8_t place_idx, uint8_t socket_idx,
 				struct apus_dpdk_item *item)
 {
 	item->socket_idx = socket_idx;
 	if (item->hold.frame)
 		++*apus_dpdk_holders(item->hold.frame);
-	if (hand_over(pair, place_idx, item))
+	if (APUS_UNLIKELY(pair->channel[place_idx]->is_plain)
+		    ? hand_over_plain(pair, place_idx, item)
+		    : hand_over(pair, place_idx, item))
 		return;
 	apus_counter_add(&pair->counters.rx_overflow, 1);
 	take_back(pair->port, &item->hold);
@@ -294,8 +309,9 @@ static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbu
 static void learn_flow(struct apus_dpdk_queue *q, const struct rte_mbuf *m,
 		       const struct apus_ip_datagram *d)
 {
-	if (!apus_ip_flow_learn(&q->rx_flow, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len,
-				flags_of(q->home, m), d))
+	/* A frame that follows a flow would escape the count of a plain queue. */
+	if (q->is_plain || !apus_ip_flow_learn(&q->rx_flow, rte_pktmbuf_mtod(m, const uint8_t *),
+					       m->data_len, flags_of(q->home, m), d))
 		return;
 	q->has_flow = true;
 	q->flow_flags = m->ol_flags;

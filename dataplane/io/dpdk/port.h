@@ -8,6 +8,7 @@
  *   nic.c     flow rules, the carrier, recovery from a reset or a removal
  *   linger.c  waits for the transmit ring before the device stops
  *   stats.c   counters and warnings; nic_stats.c has those of the driver
+ *   plain.c   the buffers that the queues of <apus/udp.h> may hold
  *   queue.c   the operations of struct apus_dp_queue
  *
  * Who owns what
@@ -115,6 +116,9 @@ struct apus_dpdk_channel {
 	struct apus_dpdk_item *inbox_items;
 	struct rte_mbuf **returned;
 	bool has_news; /* the claim's: the inbox was filled, and the owner may sleep */
+	bool is_plain; /* constant; the next two are the claim's, and only for such a queue */
+	uint32_t plain_frames; /* handed over so far */
+	struct apus_counter plain_overflows;
 };
 
 struct apus_dpdk_queue {
@@ -133,6 +137,8 @@ struct apus_dpdk_queue {
 	struct apus_dpdk_place *place;
 	uint8_t place_idx;
 	bool loop; /* multicast is heard by this process too */
+	bool is_plain;
+	struct apus_ip_endpoint source; /* of its groups; family 0: any */
 
 	/* The owner's. */
 	uint32_t limit; /* datagrams it may hold, and as many in the inbox */
@@ -439,6 +445,16 @@ static inline struct apus_dp_addr apus_dpdk_addr(const struct apus_ip_endpoint *
 	memcpy(&a, e, sizeof(a));
 	return a;
 }
+
+/* ---- plain.c ---- */
+
+/** The datagrams that can wait in a lone plain queue. Under a claim, like the next call. */
+uint32_t apus_dpdk_plain_length_max(const struct apus_dp_port *port);
+/** True if the plain queue of a channel may hold one more datagram. */
+bool apus_dpdk_plain_has_room(const struct apus_dpdk_pair *pair, const struct apus_dpdk_channel *c,
+			      const struct apus_dpdk_hold *hold);
+/** `overflows` of struct apus_dp_queue_ops. */
+uint64_t apus_dpdk_plain_overflows(struct apus_dp_queue *queue);
 
 /* ---- linger.c ---- */
 

@@ -155,7 +155,8 @@ struct apus_ip_piece {
 /* --- Groups (group.c, igmp.c, mld.c) -------------------------------------------------------------- */
 
 struct apus_ip_group {
-	uint8_t ip[16]; /* endpoint.ip */
+	uint8_t ip[16];     /* endpoint.ip */
+	uint8_t source[16]; /* all 0: any. A group has one entry for each source */
 	uint32_t
 		users; /* joins less leaves; 0 with change_left > 0: still to be reported as left */
 	uint16_t family;
@@ -172,7 +173,17 @@ enum apus_ip_record {
 	APUS_IP_RECORD_HAS_JOINED = 4, /* CHANGE_TO_EXCLUDE_MODE {} */
 };
 
-/** Groups in one report: 48 records of MLDv2 take 968 bytes. */
+static inline bool apus_ip_group_has_source(const struct apus_ip_group *g)
+{
+	return !apus_ip_all_zero(g->source, sizeof(g->source));
+}
+
+/** Writes a group's record of IGMPv3 or MLDv2, with addresses of 4 or 16 bytes. Returns its length; with NULL it
+ *  does only that. */
+uint32_t apus_ip_group_record(const struct apus_ip_group *g, enum apus_ip_record type,
+			      uint32_t address_bytes, uint8_t *out);
+
+/** Groups in one report: 48 records of MLDv2 take 968 bytes. One with a source counts twice. */
 #define APUS_IP_REPORT_MAX 48
 
 /** What is known of the querier, per family. */

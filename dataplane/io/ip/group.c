@@ -58,31 +58,44 @@ static uint32_t seek(const struct apus_ip *ip, const uint8_t *ip16)
 	return low;
 }
 
-static struct apus_ip_group *find(const struct apus_ip *ip, uint16_t family, const uint8_t *ip16)
-{
-	const uint32_t idx = seek(ip, ip16);
-	struct apus_ip_group *g = &ip->groups[idx];
+static const struct apus_ip_endpoint any_source;
 
-	return idx < ip->group_used && g->family == family && memcmp(g->ip, ip16, 16) == 0 ? g
-											   : NULL;
+static bool is_at(const struct apus_ip *ip, uint32_t idx, uint16_t family, const uint8_t *ip16)
+{
+	return idx < ip->group_used && ip->groups[idx].family == family &&
+	       memcmp(ip->groups[idx].ip, ip16, 16) == 0;
+}
+
+static struct apus_ip_group *find(const struct apus_ip *ip, uint16_t family, const uint8_t *ip16,
+				  const uint8_t *source16)
+{
+	for (uint32_t i = seek(ip, ip16); is_at(ip, i, family, ip16); i++)
+		if (memcmp(ip->groups[i].source, source16, 16) == 0)
+			return &ip->groups[i];
+	return NULL;
+}
+
+static bool is_joined(const struct apus_ip *ip, uint16_t family, const uint8_t *ip16)
+{
+	for (uint32_t i = seek(ip, ip16); is_at(ip, i, family, ip16); i++)
+		if (ip->groups[i].users)
+			return true;
+	return false;
 }
 
 bool apus_ip_group_has4(const struct apus_ip *ip, uint32_t group)
 {
-	const struct apus_ip_group *g;
 	uint8_t ip16[16] = {0};
 
 	memcpy(ip16 + 12, &group, sizeof(group));
-	g = find(ip, AF_INET, ip16);
-	return (g && g->users) || group == htobe32(0xe0000001);
+	return is_joined(ip, AF_INET, ip16) || group == htobe32(0xe0000001);
 }
 
 bool apus_ip_group_has6(const struct apus_ip *ip, const uint8_t group[16])
 {
 	static const uint8_t all_hosts6[16] = {0xff, 0x02, [15] = 1};
-	const struct apus_ip_group *g = find(ip, AF_INET6, group);
 
-	return (g && g->users) || memcmp(group, all_hosts6, 16) == 0;
+	return is_joined(ip, AF_INET6, group) || memcmp(group, all_hosts6, 16) == 0;
 }
 
 /* Those our own addresses take do not count. */
@@ -107,7 +120,8 @@ static void forget_left(struct apus_ip *ip, uint8_t reports_max)
 }
 
 /* The table has room for all groups that may be joined. */
-static struct apus_ip_group *insert(struct apus_ip *ip, uint16_t family, const uint8_t *ip16)
+static struct apus_ip_group *insert(struct apus_ip *ip, uint16_t family, const uint8_t *ip16,
+				    const uint8_t *source16)
 {
 	struct apus_ip_group *g;
 
@@ -119,6 +133,7 @@ static struct apus_ip_group *insert(struct apus_ip *ip, uint16_t family, const u
 	memmove(g + 1, g, (size_t)(ip->groups + ip->group_used++ - g) * sizeof(*g));
 	*g = (struct apus_ip_group){.family = family};
 	memcpy(g->ip, ip16, 16);
+	memcpy(g->source, source16, 16);
 	return g;
 }
 
@@ -133,16 +148,16 @@ static void tell_change(struct apus_ip *ip, struct apus_ip_group *g, struct apus
 	apus_ip_schedule(ip, now.ns);
 }
 
-static int join(struct apus_ip *ip, uint16_t family, const uint8_t *ip16, bool own,
-		struct apus_mono now)
+static int join(struct apus_ip *ip, uint16_t family, const uint8_t *ip16, const uint8_t *source16,
+		bool own, struct apus_mono now)
 {
-	struct apus_ip_group *g = find(ip, family, ip16);
+	struct apus_ip_group *g = find(ip, family, ip16, source16);
 	bool counts = !own && (!g || g->users <= g->own);
 
 	if (counts && count_joined(ip, family) >= ip->config.group_count)
 		return APUS_ELIMIT;
 	if (!g)
-		g = insert(ip, family, ip16);
+		g = insert(ip, family, ip16, source16);
 	if (!g)
 		return APUS_ELIMIT;
 	g->users++;
@@ -170,7 +185,8 @@ static bool group_address(const struct apus_ip_endpoint *group, uint8_t ip16_out
 	return true;
 }
 
-int apus_ip_join(struct apus_ip *ip, const struct apus_ip_endpoint *group, struct apus_mono now)
+int apus_ip_join_source(struct apus_ip *ip, const struct apus_ip_endpoint *group,
+			const struct apus_ip_endpoint *source, struct apus_mono now)
 {
 	uint8_t ip16[16];
 
@@ -178,16 +194,17 @@ int apus_ip_join(struct apus_ip *ip, const struct apus_ip_endpoint *group, struc
 		return APUS_EINVAL;
 	if (group->family == AF_INET ? !ip->ipv4 : !ip->own6_count)
 		return APUS_ENODEV;
-	return join(ip, group->family, ip16, false, now);
+	return join(ip, group->family, ip16, source->ip, false, now);
 }
 
-int apus_ip_leave(struct apus_ip *ip, const struct apus_ip_endpoint *group, struct apus_mono now)
+int apus_ip_leave_source(struct apus_ip *ip, const struct apus_ip_endpoint *group,
+			 const struct apus_ip_endpoint *source, struct apus_mono now)
 {
 	uint8_t ip16[16];
 	struct apus_ip_group *g = NULL;
 
 	if (group_address(group, ip16))
-		g = find(ip, group->family, ip16);
+		g = find(ip, group->family, ip16, source->ip);
 	if (!g || g->users <= g->own)
 		return APUS_ENOENT;
 	if (--g->users == 0)
@@ -195,12 +212,22 @@ int apus_ip_leave(struct apus_ip *ip, const struct apus_ip_endpoint *group, stru
 	return 0;
 }
 
+int apus_ip_join(struct apus_ip *ip, const struct apus_ip_endpoint *group, struct apus_mono now)
+{
+	return apus_ip_join_source(ip, group, &any_source, now);
+}
+
+int apus_ip_leave(struct apus_ip *ip, const struct apus_ip_endpoint *group, struct apus_mono now)
+{
+	return apus_ip_leave_source(ip, group, &any_source, now);
+}
+
 void apus_ip_group_solicited(struct apus_ip *ip, uint32_t own_idx, struct apus_mono now)
 {
 	uint8_t group[16] = {0xff, 0x02, [11] = 1, [12] = 0xff};
 
 	memcpy(group + 13, ip->own6[own_idx].ip + 13, 3);
-	join(ip, AF_INET6, group, true, now);
+	join(ip, AF_INET6, group, any_source.ip, true, now);
 }
 
 /* --- Queries -------------------------------------------------------------------------------------- */
@@ -253,13 +280,33 @@ void apus_ip_group_query(struct apus_ip *ip, uint16_t family, const uint8_t *ip1
 
 void apus_ip_group_reported(struct apus_ip *ip, uint16_t family, const uint8_t *ip16)
 {
-	struct apus_ip_group *g = find(ip, family, ip16);
+	struct apus_ip_group *g = find(ip, family, ip16, any_source.ip);
 
 	if (g && !is_newest(ip, family))
 		g->report_ns = INT64_MAX;
 }
 
 /* --- Time ----------------------------------------------------------------------------------------- */
+
+/* With a source, the records are MODE_IS_INCLUDE, BLOCK_OLD_SOURCES and ALLOW_NEW_SOURCES. A router adds up the
+ * records of one group (RFC 3376 §6.4). */
+uint32_t apus_ip_group_record(const struct apus_ip_group *g, enum apus_ip_record type,
+			      uint32_t address_bytes, uint8_t *out)
+{
+	static const uint8_t with_source[] = {[APUS_IP_RECORD_IS_MEMBER] = 1,
+					      [APUS_IP_RECORD_HAS_LEFT] = 6,
+					      [APUS_IP_RECORD_HAS_JOINED] = 5};
+	const bool has_source = apus_ip_group_has_source(g);
+
+	if (out) {
+		apus_ip_put32(out, has_source);
+		out[0] = has_source ? with_source[type] : (uint8_t)type;
+		memcpy(out + 4, g->ip + 16 - address_bytes, address_bytes);
+	}
+	if (out && has_source)
+		memcpy(out + 4 + address_bytes, g->source + 16 - address_bytes, address_bytes);
+	return 4 + (1 + has_source) * address_bytes;
+}
 
 static void report(struct apus_ip *ip, const struct apus_ip_group *const *groups, uint32_t count,
 		   enum apus_ip_record type)
@@ -282,7 +329,7 @@ static bool may_report(const struct apus_ip *ip)
 static void report_all(struct apus_ip *ip, uint16_t family, struct apus_mono now)
 {
 	const struct apus_ip_group *groups[APUS_IP_REPORT_MAX];
-	uint32_t count = 0;
+	uint32_t count = 0, source_count = 0;
 
 	for (uint32_t i = 0; i < ip->group_used; i++) {
 		struct apus_ip_group *g = &ip->groups[i];
@@ -290,11 +337,13 @@ static void report_all(struct apus_ip *ip, uint16_t family, struct apus_mono now
 		if (g->family != family || !g->users || !is_reported(g))
 			continue;
 		g->report_ns = may_report(ip) ? INT64_MAX : now.ns;
-		if (g->report_ns == INT64_MAX)
-			groups[count++] = g;
-		if (count == APUS_IP_REPORT_MAX) {
+		if (g->report_ns != INT64_MAX)
+			continue;
+		groups[count++] = g;
+		source_count += apus_ip_group_has_source(g);
+		if (count + source_count >= APUS_IP_REPORT_MAX) {
 			report(ip, groups, count, APUS_IP_RECORD_IS_MEMBER);
-			count = 0;
+			count = source_count = 0;
 		}
 	}
 	if (count)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * IGMP as a host speaks it: version 3 (RFC 3376), 2 (RFC 2236) and 1 (RFC 1112) where such a querier was heard.
- * We listen to whole groups only, never to chosen sources.
  */
 #include "dataplane/io/ip/engine.h"
 
@@ -12,7 +11,6 @@
 #define REPORT2         0x16
 #define LEAVE2          0x17
 #define REPORT3         0x22
-#define RECORD_BYTES    8
 /** Maximum response time of IGMPv1 queries, which state none (RFC 2236 §4). */
 #define RESPONSE1_NS (10 * APUS_NS_PER_SEC)
 
@@ -49,25 +47,23 @@ static void send_older(struct apus_ip *ip, const uint8_t group[4], enum apus_ip_
 void apus_ip_igmp_report(struct apus_ip *ip, const struct apus_ip_group *const *groups,
 			 uint32_t count, enum apus_ip_record type)
 {
-	uint32_t bytes = IGMP_BYTES + count * RECORD_BYTES;
+	uint32_t bytes = IGMP_BYTES;
 
 	if (ip->querier4.version < 3) {
 		for (uint32_t i = 0; i < count; i++)
 			send_older(ip, groups[i]->ip + 12, type);
 		return;
 	}
+	for (uint32_t i = 0; i < count; i++)
+		bytes += apus_ip_group_record(groups[i], type, 4, NULL);
 	uint8_t *p = begin(ip, all_igmp3, bytes);
 
 	if (!p)
 		return;
 	p[0] = REPORT3;
 	apus_ip_put16(p + 6, count);
-	for (uint32_t i = 0; i < count; i++) {
-		uint8_t *record = p + IGMP_BYTES + (size_t)i * RECORD_BYTES;
-
-		record[0] = (uint8_t)type;
-		memcpy(record + 4, groups[i]->ip + 12, 4);
-	}
+	for (uint32_t i = 0, at = IGMP_BYTES; i < count; i++)
+		at += apus_ip_group_record(groups[i], type, 4, p + at);
 	apus_ip_store16(p + 2, apus_ip_checksum(p, bytes));
 }
 

@@ -386,6 +386,13 @@ int apus_ip_join(struct apus_ip *ip, const struct apus_ip_endpoint *group, struc
 /** Returns 0 or APUS_ENOENT. */
 int apus_ip_leave(struct apus_ip *ip, const struct apus_ip_endpoint *group, struct apus_mono now);
 
+/** The same two for the datagrams of one host (RFC 4604); family 0 means any. Only the reports name the source:
+ *  the engine gives out the group's datagrams from every source. Each source counts as a group. */
+int apus_ip_join_source(struct apus_ip *ip, const struct apus_ip_endpoint *group,
+			const struct apus_ip_endpoint *source, struct apus_mono now);
+int apus_ip_leave_source(struct apus_ip *ip, const struct apus_ip_endpoint *group,
+			 const struct apus_ip_endpoint *source, struct apus_mono now);
+
 /** Makes a neighbour known for good. Returns 0, APUS_EINVAL (no host's address, no unicast MAC, not on the link),
  *  APUS_ELIMIT. */
 int apus_ip_neighbour_set(struct apus_ip *ip, const struct apus_ip_endpoint *address,

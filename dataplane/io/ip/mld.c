@@ -12,7 +12,6 @@
 #define DONE1          132
 #define REPORT2        143
 #define REPORT2_BYTES  8
-#define RECORD_BYTES   20
 
 static const uint8_t all_nodes[16] = {0xff, 0x02, [15] = 1};
 static const uint8_t all_routers[16] = {0xff, 0x02, [15] = 2};
@@ -54,25 +53,23 @@ static void send_older(struct apus_ip *ip, const uint8_t group[16], enum apus_ip
 void apus_ip_mld_report(struct apus_ip *ip, const struct apus_ip_group *const *groups,
 			uint32_t count, enum apus_ip_record type)
 {
-	uint32_t bytes = REPORT2_BYTES + count * RECORD_BYTES;
+	uint32_t bytes = REPORT2_BYTES;
 
 	if (ip->querier6.version < 2) {
 		for (uint32_t i = 0; i < count; i++)
 			send_older(ip, groups[i]->ip, type);
 		return;
 	}
+	for (uint32_t i = 0; i < count; i++)
+		bytes += apus_ip_group_record(groups[i], type, 16, NULL);
 	uint8_t *p = begin(ip, all_mld2, bytes);
 
 	if (!p)
 		return;
 	p[0] = REPORT2;
 	apus_ip_put16(p + 6, count);
-	for (uint32_t i = 0; i < count; i++) {
-		uint8_t *record = p + REPORT2_BYTES + (size_t)i * RECORD_BYTES;
-
-		record[0] = (uint8_t)type;
-		memcpy(record + 4, groups[i]->ip, 16);
-	}
+	for (uint32_t i = 0, at = REPORT2_BYTES; i < count; i++)
+		at += apus_ip_group_record(groups[i], type, 16, p + at);
 	seal(p, bytes);
 }
 

@@ -14,7 +14,7 @@ ALLOWED = re.compile(r'apus_(participant_create|relay_create|filter_.*_with|.*_d
 HANDLES = {
     'condition', 'config', 'filter', 'graph_watch', 'notifier', 'participant', 'predicate', 'publisher',
     'raw_reader', 'reader', 'relay', 'replier', 'requester', 'ros_client', 'ros_context', 'ros_node',
-    'ros_service', 'ros_types', 'stats', 'subscriber', 'waitset', 'writer', 'key_hasher',
+    'ros_service', 'ros_types', 'stats', 'subscriber', 'waitset', 'writer', 'key_hasher', 'udp',
 }
 # The test has a function a_KIND() for each of these. Other structs are all zero.
 MADE = {

@@ -401,6 +401,36 @@ static void mld_bad_queries(void **state)
 	assert_int_equal(l->frame_count, 0);
 }
 
+static void sources_are_reported(void **state)
+{
+	struct link *l = *state;
+	const uint8_t group6[16] = {0xff, 0x35, [15] = 1}, source6[16] = {0xfd, [15] = 9};
+	const struct apus_ip_endpoint g = link_v4(232, 0, 0, 1, 0), a = link_v4(10, 1, 0, 1, 0),
+				      b = link_v4(10, 1, 0, 2, 0),
+				      g6 = apus_ip_endpoint_v6(group6, 0),
+				      a6 = apus_ip_endpoint_v6(source6, 0);
+
+	assert_int_equal(apus_ip_join_source(l->host[0], &g, &a, l->now), 0);
+	link_run(l, 3 * APUS_NS_PER_SEC);
+	expect_igmp(l, 1, "e0000016", "2200 0000 0000 0001 0500 0001 e8000001 0a010001");
+	assert_int_equal(apus_ip_join_source(l->host[0], &g, &b, l->now), 0);
+	link_run(l, 3 * APUS_NS_PER_SEC);
+	input_igmp(l, "e0000001", "110a 0000 00000000 027d 0000", 1);
+	link_run(l, 3 * APUS_NS_PER_SEC);
+	expect_igmp(l, 4, "e0000016",
+		    "2200 0000 0000 0002 0100 0001 e8000001 0a010002 0100 0001 e8000001 0a010001");
+	assert_int_equal(apus_ip_leave(l->host[0], &g, l->now), APUS_ENOENT);
+	assert_int_equal(apus_ip_leave_source(l->host[0], &g, &a, l->now), 0);
+	link_run(l, 3 * APUS_NS_PER_SEC);
+	expect_igmp(l, 6, "e0000016", "2200 0000 0000 0001 0600 0001 e8000001 0a010001");
+	assert_int_equal(apus_ip_join_source(l->host[0], &g6, &a6, l->now), 0);
+	link_run(l, 3 * APUS_NS_PER_SEC);
+	expect_mld(l, 8, "ff020000000000000000000000000016",
+		   "8f00 0000 0000 0001 0500 0001 ff350000000000000000000000000001"
+		   "fd000000000000000000000000000009");
+	assert_int_equal(l->frame_count, 9);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -414,6 +444,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(mld_joined_and_left, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(mld_answers, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(mld_bad_queries, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(sources_are_reported, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
