@@ -7,11 +7,11 @@ import shutil
 import subprocess
 import threading
 
-from common import HERE, Skip, equal, main, shape, wait_for
+from common import HERE, Skip, equal, main, shape
 from test_disk import on_file
 from test_failover import DAY, holds, start
 from test_resume import numbers, resume, stream
-from test_store import LOG, PERSISTENT, ask, start_store
+from test_store import LOG, PERSISTENT, start_store
 
 BUILDING = threading.Lock()
 
@@ -46,7 +46,7 @@ def test_both_catch_up_and_the_old_file_opens(rig):
     rig.publish("Values", [shape("BLUE", 2)], qos=PERSISTENT)
     store = start_store(rig)
     holds(rig, 2003)
-    wait_for(lambda: ask(rig, "SELECT count(*) FROM samples", "old.db") == 2003, "copies in the old store")
+    holds(rig, 2003, "old.db")
     old.stop()
     upgraded = start(rig, "old.db").says("caught up")
     assert "differ" not in store.stop().err + upgraded.err
@@ -61,7 +61,7 @@ def test_an_old_store_copies_large_and_raced_samples(rig):
     start_store(rig)
     rig.publish("Big", [{"pad": "z" * 2000}] * 3, "--idl", "big.idl", qos=LOG)
     old = start_old(rig)
-    wait_for(lambda: ask(rig, "SELECT count(*) FROM samples", "old.db") == 5, "copies")
+    holds(rig, 5, "old.db")
     assert "warning" not in old.stop().err, old.err
 
 
