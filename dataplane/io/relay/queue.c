@@ -600,7 +600,7 @@ static uint8_t enter_interface(struct apus_dp_relay_open *ask, uint32_t ifindex)
 	return idx;
 }
 
-/* The daemon hears of new interfaces by a second OPEN. One of release 0.2 hangs up, and is asked anew. */
+/* The daemon hears of new interfaces by a second OPEN. */
 static void relay_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_netif *interfaces,
 				 uint32_t count)
 {

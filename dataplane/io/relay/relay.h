@@ -82,9 +82,9 @@ struct apus_dp_relay_link {
 	uint32_t mtu_bytes;
 	uint16_t family;
 	uint16_t loopback;
-	char name[15];         /* need not end in a NUL */
-	uint8_t lacks_carrier; /* a daemon of release 0.2 leaves it 0 */
-	uint8_t ip[16];        /* IPv4: in the first four bytes */
+	char name[15]; /* need not end in a NUL */
+	uint8_t lacks_carrier;
+	uint8_t ip[16]; /* IPv4: in the first four bytes */
 };
 
 struct apus_dp_relay_open {
@@ -171,7 +171,7 @@ static inline void apus_dp_relay_put_addr(struct apus_shm_packet *packet,
 {
 	packet->word[2] = 0;
 	memcpy(packet->word, addr, sizeof(*addr));
-	/* The marks follow the address, where a daemon of an older release ignores them. */
+	/* The marks follow the address. */
 	((uint8_t *)packet->word)[offsetof(struct apus_dp_addr, marks)] = 0;
 	((uint8_t *)packet->word)[sizeof(*addr)] = addr->marks;
 }
@@ -186,7 +186,7 @@ static inline void apus_dp_relay_get_addr(const struct apus_shm_packet *packet,
 _Static_assert(sizeof(struct apus_dp_addr) < APUS_SHM_PACKET_WORDS * sizeof(uint64_t),
 	       "an address fits the words of a packet");
 
-/** The notes in the ring to the application. A daemon of release 0.2 leaves them 0. */
+/** The notes in the ring to the application. */
 enum apus_dp_relay_note {
 	APUS_DP_RELAY_RING_DROPS,
 	APUS_DP_RELAY_SOCKET_DROPS,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A reception time in the ring from the I/O daemon to an application. It uses bits of the packet's
- * header that older releases leave zero and ignore: the mark's bits 9 and 10 hold the clock plus one,
+ * A reception time in the ring from the I/O daemon to an application. It uses spare bits of the packet's
+ * header: the mark's bits 9 and 10 hold the clock plus one,
  * and its higher bits and the last three bytes of the words hold the low 45 bits of the time.
  */
 #ifndef APUS_DATAPLANE_IO_RELAY_STAMP_H

@@ -86,9 +86,8 @@ static bool share(struct apus_dpdk_filter *f, uint32_t program_id)
 	if (!is_ours)
 		return false;
 	f->link_fd = find_link(program_id);
-	if (f->link_fd < 0) /* release 0.3 was killed before it had a link */
-		return bpf_xdp_detach(f->ifindex, 0, NULL) == 0;
-	for (int i = 0; i < MAPS_MAX && program.map_ids[i]; i++)
+	/* Without a link, the last port has just closed the program. */
+	for (int i = 0; f->link_fd >= 0 && i < MAPS_MAX && program.map_ids[i]; i++)
 		take_map(f, bpf_map_get_fd_by_id(program.map_ids[i]), true);
 	return true;
 }

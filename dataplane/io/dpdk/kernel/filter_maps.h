@@ -15,7 +15,7 @@ struct apus_xdp_owner {
 	__u16 vlan;
 };
 
-/** More about a receive queue. The program of release 0.3 lacks this map. */
+/** More about a receive queue. */
 struct apus_xdp_notes {
 	__u32 has_seen_tag;
 	__u32 passes_groups; /* their VLAN is unknown */
