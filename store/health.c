@@ -45,22 +45,15 @@ bool health_compare_disposes(struct store *store, int64_t forgotten_wall_ns)
 {
 	struct database *d = &store->database;
 	struct health *h = &store->health;
-	int64_t missed_ns;
 
 	if (has_been_apart(store)) {
 		h->parted_wall_ns = d->file.met_ns;
 		h->back_wall_ns = wall_now_ns();
 	}
 	d->file.met_ns = wall_now_ns();
-	/* A store of 0.4 is taken to keep disposes as long as this one. */
-	missed_ns =
-		forgotten_wall_ns ? forgotten_wall_ns : h->back_wall_ns - d->retention.disposed_ns;
-	if (d->file.met_ns - h->back_wall_ns > RETURN_NS || missed_ns <= h->parted_wall_ns ||
-	    !database_has_value_before(d, missed_ns))
-		return false;
-	if (!forgotten_wall_ns)
-		health_warn_of_disposes(store);
-	return true;
+	return d->file.met_ns - h->back_wall_ns <= RETURN_NS &&
+	       forgotten_wall_ns > h->parted_wall_ns &&
+	       database_has_value_before(d, forgotten_wall_ns);
 }
 
 void health_warn_of_disposes(struct store *store)

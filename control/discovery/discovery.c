@@ -226,11 +226,11 @@ static void send_multicast(struct apus_ctl_discovery *d, struct apus_mono now)
 			peer_of(d, p)->answer_due.ns = 0;
 }
 
-/* Multicast may fail towards the peer only. Other vendors, and releases that announce no features, do
- * not probe us then. Nor does a peer beyond a router that has let our lease expire. */
+/* Multicast may fail towards the peer only. Other vendors do not probe us then.
+ * Nor does a peer beyond a router that has let our lease expire. */
 static bool needs_unicast(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p)
 {
-	const bool probes = p->record.vendor == APUS_WIRE_VENDOR && p->record.features;
+	const bool probes = apus_ctl_participant_is_current(p);
 	const int64_t unheard_ns = peer_of(d, p)->source_heard.ns - peer_of(d, p)->group_heard.ns;
 	const bool is_routed = unheard_ns > p->record.lease_ns / 2 ||
 			       (d->lease_ns > 0 && unheard_ns > d->lease_ns / 2);

@@ -529,9 +529,7 @@ static bool speaks_through(const struct apus_ctl_graph *g, const struct apus_ctl
 	/* A server cannot acknowledge a reader's filter in the name of its writers. */
 	case APUS_CTL_EID_SUBSCRIPTIONS_WRITER:
 	case APUS_CTL_EID_SUBSCRIPTIONS_READER:
-		return p->role != APUS_CTL_RELAYED ||
-		       (p->record.vendor == APUS_WIRE_VENDOR &&
-			p->record.features & APUS_WIRE_FEATURE_WATCH_LISTS);
+		return p->role != APUS_CTL_RELAYED || apus_ctl_participant_is_current(p);
 	default: return true;
 	}
 }
@@ -612,6 +610,17 @@ static bool has_room_for_participant(struct apus_ctl_graph *g)
 	return false;
 }
 
+/* Its readers would confirm samples, and its feeds replay them, by rules that no longer hold. */
+static bool refuses_store(struct apus_ctl_graph *g, const struct apus_wire_participant_record *r)
+{
+	if (r->vendor != APUS_WIRE_VENDOR || !apus_ctl_is_store_name(r->name) ||
+	    apus_wire_is_current(r->vendor, r->product, r->features))
+		return false;
+	apus_warn_once(&g->has_refused_store,
+		       "a store of a release before 0.7 is ignored; upgrade that store");
+	return true;
+}
+
 static int add_participant(struct apus_ctl_graph *g,
 			   const struct apus_wire_participant_record *record, bool same_host,
 			   const struct apus_ctl_source *source,
@@ -628,7 +637,7 @@ static int add_participant(struct apus_ctl_graph *g,
 					 apus_dp_addr_equal(&p->server, &source->server)
 				 ? APUS_CTL_UNCHANGED
 				 : APUS_CTL_CHANGED;
-	} else if (!has_room_for_participant(g)) {
+	} else if (refuses_store(g, record) || !has_room_for_participant(g)) {
 		return APUS_ELIMIT;
 	} else {
 		p = link_participant(g, record);

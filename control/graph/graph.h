@@ -378,6 +378,12 @@ struct apus_ctl_endpoint *apus_ctl_graph_endpoint(const struct apus_ctl_graph *g
 struct apus_ctl_participant *apus_ctl_graph_participant(const struct apus_ctl_graph *graph,
 							const struct apus_prefix *prefix);
 
+/** True for Apus 0.7 or later, which has the protocol extensions. */
+static inline bool apus_ctl_participant_is_current(const struct apus_ctl_participant *p)
+{
+	return apus_wire_is_current(p->record.vendor, p->record.product, p->record.features);
+}
+
 /** True if the participant is known and runs Apus. */
 static inline bool apus_ctl_graph_is_apus(const struct apus_ctl_graph *graph,
 					  const struct apus_prefix *prefix)
@@ -465,7 +471,7 @@ const struct apus_ctl_graph_counters *apus_ctl_graph_counters(const struct apus_
 
 /** True for a durability service. */
 bool apus_ctl_participant_is_store(const struct apus_ctl_participant *participant);
-/** The digits behind a store's APUS_STORE_FILE_KEY; NULL for a store of 0.3, and for no store. */
+/** The digits behind a store's APUS_STORE_FILE_KEY; NULL for any other participant. */
 const char *apus_ctl_store_file(const struct apus_ctl_participant *participant);
 /** A hash of those digits, or else of the participant. Never 0. */
 uint32_t apus_ctl_store_id(const struct apus_ctl_participant *participant);

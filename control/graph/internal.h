@@ -85,6 +85,7 @@ struct apus_ctl_graph {
 	uint32_t participant_first, participant_last;
 	struct apus_ctl_table participant_table;
 	uint64_t store_news;
+	bool has_refused_store;
 
 	struct apus_ctl_slots endpoints;
 	struct apus_ctl_free endpoint_free;
@@ -281,6 +282,8 @@ void apus_ctl_graph_link_group(struct apus_ctl_graph *g, struct apus_ctl_endpoin
 			       struct apus_ctl_group_place place, char *topic);
 /** Resolves the addresses of an endpoint with locators of its own anew; true if they changed. */
 bool apus_ctl_graph_resolve(const struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint);
+/** True if a participant of this name is a store. */
+bool apus_ctl_is_store_name(const char *name);
 
 /** The policy at which a pair of endpoints of one topic fails, or APUS_POLICY_NONE. A local writer counts with
  *  the representation that it offers to this reader. */

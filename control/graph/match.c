@@ -255,9 +255,14 @@ static void note_transition(struct apus_ctl_graph *g, struct apus_ctl_endpoint *
 	apus_ctl_graph_mark_dirty(g, e, dirty);
 }
 
+bool apus_ctl_is_store_name(const char *name)
+{
+	return strncmp(name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
+}
+
 bool apus_ctl_participant_is_store(const struct apus_ctl_participant *participant)
 {
-	return strncmp(participant->record.name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
+	return apus_ctl_is_store_name(participant->record.name);
 }
 
 #define FILE_DIGITS 16
@@ -406,11 +411,6 @@ static bool admits(const struct apus_ctl_endpoint *endpoint, const struct apus_c
 	const struct apus_guid *sole = endpoint->own ? &endpoint->own->local.sole_peer : NULL;
 
 	if (endpoint->own && endpoint->own->local.ignores_own && other->is_local)
-		return false;
-	/* A store before 0.4 takes a stream's writers for separate ones, and would repeat their samples. */
-	if (apus_guid_is_stream(&endpoint->record->stream) &&
-	    apus_ctl_participant_is_store(other->participant) &&
-	    !(other->participant->record.features & APUS_WIRE_FEATURE_QUESTIONS))
 		return false;
 	if (apus_ctl_endpoint_has_trait(endpoint, APUS_TRAIT_FEED)) {
 		const struct apus_bytes reader =

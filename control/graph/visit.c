@@ -59,6 +59,7 @@ struct shown_participant {
 struct shown_endpoint {
 	struct apus_endpoint_info info;
 	const struct apus_wire_endpoint_record *record;
+	bool is_current; /* apus_ctl_participant_is_current() */
 };
 
 struct apus_bytes apus_participant_info_data(const struct apus_participant_info *info)
@@ -84,7 +85,9 @@ struct apus_endpoint_data apus_endpoint_info_data(const struct apus_endpoint_inf
 
 bool apus_endpoint_info_takes_identities(const struct apus_endpoint_info *info)
 {
-	return ((const struct shown_endpoint *)info)->record->traits & APUS_TRAIT_TAKES_IDENTITIES;
+	const struct shown_endpoint *shown = (const void *)info;
+
+	return shown->is_current && shown->record->traits & APUS_TRAIT_TAKES_IDENTITIES;
 }
 
 bool apus_endpoint_info_feeds_another(const struct apus_endpoint_info *info,
@@ -203,7 +206,10 @@ bool apus_ctl_show_endpoint(const struct apus_ctl_graph *graph, const struct apu
 		add_locators(&texts, &e->own_path->locators.multicast, " (multicast)");
 	}
 	info.locator_count = texts.count;
-	return visit(&(struct shown_endpoint){info, r}.info, user);
+	return visit(
+		&(struct shown_endpoint){info, r, apus_ctl_participant_is_current(e->participant)}
+			 .info,
+		user);
 }
 
 int apus_ctl_visit_endpoints(const struct apus_ctl_graph *graph,

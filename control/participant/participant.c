@@ -458,8 +458,8 @@ static void on_route(void *user, const struct apus_ctl_endpoint *local,
 
 	apus_ctl_nat_translate(p, local, remote, addr);
 	/* The reports of several readers fill a datagram too. */
-	if (local->is_writer ||
-	    (apus_ctl_endpoint_is_reliable(local) && apus_ctl_echoes_probes(remote->participant)))
+	if (local->is_writer || (apus_ctl_endpoint_is_reliable(local) &&
+				 apus_ctl_participant_is_current(remote->participant)))
 		apus_ctl_mtu_watch(
 			p, apus_ctl_discovery_validated(p->discovery, remote->participant),
 			local->is_writer && apus_ctl_endpoint_path(remote)->multicast.family);

@@ -313,7 +313,7 @@ bool apus_ctl_locators_is_translated(const struct apus_ctl_locator_policy *polic
 	const struct apus_wire_locators *list = &record->metatraffic_unicast;
 	struct apus_dp_addr announced;
 
-	if (record->vendor != APUS_WIRE_VENDOR || !(record->features & APUS_WIRE_FEATURE_NAT) ||
+	if (!apus_wire_is_current(record->vendor, record->product, record->features) ||
 	    !addr->family)
 		return false;
 	for (uint32_t i = 0; i < list->count; i++)

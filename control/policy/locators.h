@@ -123,7 +123,7 @@ uint32_t apus_ctl_locators_candidates(const struct apus_ctl_locator_policy *poli
 				      struct apus_dp_addr addrs_out[APUS_CTL_ADDRESSES_MAX]);
 
 /** True if `addr` is a NAT's address for a participant: of another host, and not announced. Only a
- *  participant with APUS_WIRE_FEATURE_NAT can be reached at such an address. */
+ *  participant of Apus can be reached at such an address. */
 bool apus_ctl_locators_is_translated(const struct apus_ctl_locator_policy *policy,
 				     const struct apus_wire_participant_record *record,
 				     const struct apus_dp_addr *addr);

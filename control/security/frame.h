@@ -26,7 +26,7 @@ static inline uint32_t wrapping_bytes(uint8_t protection)
 struct frame {
 	uint8_t *at;
 	uint32_t bytes;      /* with the submessage header */
-	uint32_t tail_bytes; /* of the ROOM or REPORT that belongs to an ACKNACK */
+	uint32_t tail_bytes; /* of the REPORT that belongs to an ACKNACK */
 	/* Set by frame_address(). */
 	uint32_t writer, sender, receiver;
 };
@@ -53,8 +53,7 @@ static inline bool frame_next(uint8_t **at, const uint8_t *end, struct frame *f)
 	if (f->bytes == 0)
 		return false;
 	*at += f->bytes;
-	if (f->at[0] == APUS_WIRE_ACKNACK && *at < end &&
-	    (**at == APUS_WIRE_ROOM || **at == APUS_WIRE_REPORT))
+	if (f->at[0] == APUS_WIRE_ACKNACK && *at < end && **at == APUS_WIRE_REPORT)
 		f->tail_bytes = frame_length(*at, end);
 	*at += f->tail_bytes;
 	return true;

@@ -270,12 +270,6 @@ static void on_match_end(void *user, const struct apus_ctl_match *match)
 		p->config.match_ended(p->config.user, match);
 }
 
-static bool knows_watch_lists(const struct apus_ctl_endpoint *e)
-{
-	return e->participant->record.vendor == APUS_WIRE_VENDOR &&
-	       e->participant->record.features & APUS_WIRE_FEATURE_WATCH_LISTS;
-}
-
 /* May this writer leave out what this reader rejects? */
 static bool may_filter(const struct apus_ctl_publisher *p, const struct apus_ctl_endpoint *writer,
 		       const struct apus_ctl_endpoint *reader)
@@ -285,7 +279,8 @@ static bool may_filter(const struct apus_ctl_publisher *p, const struct apus_ctl
 	return p->config.writer_filtering && writer->is_local && !reader->is_local &&
 	       writer->own->local.type && reader->record && reader->record->filter.present &&
 	       writer->record &&
-	       (writer->record->qos.lease_ns == APUS_INFINITE_NS || knows_watch_lists(reader));
+	       (writer->record->qos.lease_ns == APUS_INFINITE_NS ||
+		apus_ctl_participant_is_current(reader->participant));
 }
 
 /* May this writer find out for this reader of the same process what its filter rejects? Only by the same program
@@ -539,7 +534,8 @@ static uint16_t form_of(const struct apus_ctl_publisher *p, const struct apus_ct
 	    eid == APUS_CTL_EID_SECURE(APUS_CTL_EID_PUBLICATIONS_WRITER) ||
 	    eid == APUS_CTL_EID_SECURE(APUS_CTL_EID_SUBSCRIPTIONS_WRITER))
 		return apus_wire_record_form(quirks_of(reader)) |
-		       (knows_watch_lists(reader) ? 0 : APUS_FORM_NO_PARTS);
+		       (apus_ctl_participant_is_current(reader->participant) ? 0
+									     : APUS_FORM_NO_PARTS);
 	if (writer->is_builtin || reader->is_local)
 		return 0;
 	return apus_wire_sample_form(quirks_of(reader), writer->record->traits) |
@@ -662,7 +658,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 	out->is_off_link = (reader->is_local || reader->participant->same_host) &&
 			   !apus_ctl_graph_policy(p->graph)->loopback_only;
 	out->never_blocks = never_blocks(writer, reader);
-	out->wants_progress = out->reliable && out->peer.features & APUS_WIRE_FEATURE_PROGRESS &&
+	out->wants_progress = out->reliable && apus_wire_peer_is_current(&out->peer) &&
 			      apus_ctl_endpoint_is_ordered(reader);
 	if (says_filter(reader))
 		out->filter_generation = (uint64_t)reader->generation;

@@ -68,15 +68,12 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,
 				    const struct apus_dp_reader_match *m)
 {
-	const uint32_t features = apus_wire_may_ping(&m->peer, w->eid) && !w->config.proof_secret
-					  ? m->peer.features
-					  : 0;
+	const bool reports = apus_wire_peer_is_current(&m->peer) &&
+			     apus_wire_may_ping(&m->peer, w->eid) && !w->config.proof_secret;
 
 	if (m->reliable && w->config.reliable)
-		return features & APUS_WIRE_FEATURE_REPORTS ? APUS_DP_RULES_REPORTS
-							    : APUS_DP_RULES_STANDARD;
-	return features & APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS ? APUS_DP_RULES_BEST_EFFORT
-								: APUS_DP_RULES_NONE;
+		return reports ? APUS_DP_RULES_REPORTS : APUS_DP_RULES_STANDARD;
+	return reports ? APUS_DP_RULES_BEST_EFFORT : APUS_DP_RULES_NONE;
 }
 
 static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s,

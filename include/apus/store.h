@@ -167,7 +167,7 @@ enum apus_feed_doubt {
 	APUS_FEED_DOUBTS_ORDER, /**< source times contradict the order in which it heard two writers */
 	APUS_FEED_DOUBTS_VALUE, /**< a change that it has missed may have replaced or ended a value */
 	APUS_FEED_DOUBTS_WRITER, /**< it has removed the change that replaced a live writer's value */
-	APUS_FEED_DOUBTS_RACE, /**< of concurrent writers; only a store of 0.5 sends it, and readers ignore it */
+	APUS_FEED_DOUBTS_RACE, /**< of concurrent writers; in old files only, and readers ignore it */
 	APUS_FEED_DOUBTS_KEY,     /**< it could not tell the instances apart */
 	APUS_FEED_DOUBTS_VERSION, /**< it has values of a type or QoS that the reader does not match */
 	APUS_FEED_DOUBTS_DEPTH, /**< it has copied samples from a store that keeps only the last ones */
@@ -222,7 +222,7 @@ struct apus_feed_range {
 /**
  * Asks a feed's reader what it has. Call it until it returns the number of ranges; the next call asks anew.
  * The ranges belong to the feed, and are valid until that call. The reader may have more than it says.
- * Fails with APUS_EAGAIN until the answer is whole, APUS_ENOTSUP for a reader before 0.5 or of another
+ * Fails with APUS_EAGAIN until the answer is whole, APUS_ENOTSUP for a reader of another
  * vendor, APUS_EINVAL, APUS_ENOMEM or APUS_ECLOSED. Does not block. One thread for each feed.
  */
 APUS_API int apus_feed_holdings(struct apus_writer *feed,

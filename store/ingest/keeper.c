@@ -463,7 +463,7 @@ static void note_copied(struct store *store, const struct change *c)
 {
 	const struct source *own = c->depth ? keeper_find(store, &c->origin->guid) : NULL;
 
-	/* A store of 0.4 may send no logical time for an origin that has begun since its summary. */
+	/* The other store may have sent no logical time for the origin. */
 	begin_logical_time(&store->database, c->origin);
 	if (own && own->user)
 		raise_to(&((struct writer_state *)own->user)->known_seq, c->row.sample.seq);
@@ -486,7 +486,7 @@ static bool is_explained(const struct change *c)
 }
 
 /* A row that fills a hole is no younger than the origins that follow its own, so that it does not outlast them.
- * A store of 0.4 does not say when it got a row. That was not before it first heard the origin. */
+ * A store says when it got a logged row, but not when it got a value. That was not before it first heard the origin. */
 static int64_t stored_time(struct database *d, const struct change *c)
 {
 	const struct writer_state *w = c->source->user;

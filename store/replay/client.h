@@ -118,7 +118,7 @@ struct client {
 	int64_t received_due_ns; /**< the end of the wait for the reader's answer; 0: there is none */
 	bool has_asked;          /**< through this feed */
 	int64_t answered_wall_ns; /**< 0: it did not answer in time */
-	bool takes_ranges;        /**< the reader answers, and takes APUS_FEED_OPERAND */
+	bool was_asked;           /**< it takes identities, and some feed has asked what it has */
 
 	/* versions.c */
 	struct verdict *verdicts;
@@ -190,7 +190,6 @@ struct cursor {
 	int64_t sound_seq;   /**< no value up to here is missing, */
 	uint64_t damages;    /**< as of this count of the file */
 	bool has_begun;      /**< the origins that precede it have been sent */
-	bool was_standby;    /**< the last row had ROW_STANDBY */
 	bool has_passed_gap; /**< reports.c has looked for a restore's gap in front of it */
 	uint32_t survey;     /**< the last in which reports.c has checked the origin's order */
 	struct apus_range covered; /**< see APUS_FEED_COVERED */

@@ -121,9 +121,8 @@ void doubts_flush(struct client *c)
 
 	if (!c->owed_doubts || !c->takes_identities || !(is_search || c->has_asked))
 		return;
-	if (is_search || c->takes_ranges)
-		feed_note(&c->feed, APUS_FEED_DOUBTS,
-			  (struct apus_sample_identity){.seq = c->owed_doubts}, INT64_MIN);
+	feed_note(&c->feed, APUS_FEED_DOUBTS, (struct apus_sample_identity){.seq = c->owed_doubts},
+		  INT64_MIN);
 	if (is_search)
 		return;
 	c->told_doubts |= c->owed_doubts;

@@ -94,7 +94,7 @@ static bool lacks_dispose(const struct client *c, const struct origin *o)
 	       walk_requested(c, &o->guid) < o->heard_seq;
 }
 
-/* The note names no origin. Older readers ignore it. */
+/* The note names no origin. */
 static void tell_forgotten(void *user, const struct origin *o)
 {
 	struct client *c = ((struct survey *)user)->client;
@@ -123,7 +123,7 @@ static void pass_forgotten(void *user, const struct origin *o)
 	const struct survey *s = user;
 	struct client *c = s->client;
 	const struct apus_sample_identity last = {o->guid, o->heard_seq};
-	struct cursor *cursor = c->takes_ranges && (lacks_dispose(c, o) || has_replaced_end(c, o))
+	struct cursor *cursor = c->was_asked && (lacks_dispose(c, o) || has_replaced_end(c, o))
 					? walk_cursor(c, &o->guid)
 					: NULL;
 
@@ -143,7 +143,7 @@ static bool note_successor(struct client *c, const struct topic_version *version
 			   const struct row *value)
 {
 	const struct row *latest =
-		c->has_logs && c->takes_ranges && !c->repairs
+		c->has_logs && c->was_asked && !c->repairs
 			? database_latest(&c->store->database, version, value->instance)
 			: NULL;
 
@@ -177,13 +177,12 @@ static bool has_outlasted(struct client *c, const struct topic_version *version,
 		       database_origin(d, version, &latest->sample.writer).removed_seq;
 }
 
-/* A reader of 0.3 ignores APUS_FEED_STANDBY, and must not take the skipped number for a loss. */
 static bool add_row(struct client *c, const struct topic_version *version, const struct row *row,
 		    const struct cursor *cursor)
 {
 	const struct apus_sample_identity id = {row->sample.writer, row->sample.seq};
 	const bool follows = id.seq - 1 == cursor->seq;
-	const bool is_gapless = row->log == ROW_GAPLESS && !(follows && cursor->was_standby);
+	const bool is_gapless = row->log == ROW_GAPLESS;
 	bool is_hidden = row->flags & ROW_STANDBY;
 
 	if (c->repairs && !row->log && !c->store->depth)

@@ -67,7 +67,7 @@ static void raise_mark(struct client *c, struct cursor *cursor, enum mark mark, 
 /* NULL unless the reader takes marks. */
 static struct cursor *cursor_of(struct client *c, const struct apus_guid *origin)
 {
-	return c->takes_ranges && !c->repairs ? walk_cursor(c, origin) : NULL;
+	return c->was_asked && !c->repairs ? walk_cursor(c, origin) : NULL;
 }
 
 static int64_t reached_seq(const struct cursor *cursor)

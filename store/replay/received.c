@@ -68,7 +68,7 @@ bool received_update(struct client *c)
 	if (c->takes_identities &&
 	    (!c->has_asked || c->request->count == APUS_FEED_REQUEST_WRITERS)) {
 		count = apus_feed_holdings(c->feed.writer, &ranges);
-		c->takes_ranges = count != APUS_ENOTSUP;
+		c->was_asked = true;
 		if (!c->received_due_ns)
 			c->received_due_ns = session_deadline(ANSWER_NS);
 		if (count == APUS_EAGAIN && session_now_ns() < c->received_due_ns)
@@ -104,7 +104,7 @@ bool received_came_after(const struct client *c, const struct apus_guid *origin,
 
 bool received_wants_all_streams(const struct client *c)
 {
-	return c->takes_ranges && c->requested.durability != APUS_VOLATILE;
+	return c->was_asked && c->requested.durability != APUS_VOLATILE;
 }
 
 int64_t walk_requested(const struct client *c, const struct apus_guid *origin)

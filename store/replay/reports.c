@@ -17,12 +17,9 @@ static void note_pair(struct client *c, unsigned tag, struct apus_sample_identit
 		      struct apus_sample_identity id, int64_t time_ns)
 {
 	/* A search only finds out whether a feed is needed. */
-	if (c->takes_ranges || c->phase == SEARCHING) {
+	if (c->was_asked || c->phase == SEARCHING) {
 		feed_note(&c->feed, APUS_FEED_OPERAND, operand, INT64_MIN);
 		feed_note(&c->feed, tag, id, time_ns);
-	} else if (c->resumes && tag != APUS_FEED_PRECEDES) {
-		/* An older reader counts what it has heard of, and has not got, as lost. */
-		feed_note(&c->feed, APUS_FEED_PROGRESS, id, time_ns);
 	}
 }
 
@@ -70,7 +67,7 @@ void reports_begin(struct client *c)
 	const struct source *s;
 	size_t count = 1;
 
-	if (!c->takes_ranges)
+	if (!c->was_asked)
 		return;
 	c->surveys++;
 	c->unknown.first = 0;
@@ -199,7 +196,7 @@ void reports_horizon(struct client *c)
 {
 	struct database *d = &c->store->database;
 
-	if (!c->keeps_all || !c->takes_ranges)
+	if (!c->keeps_all || !c->was_asked)
 		return;
 	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, -1));
 	     s = s->next)
@@ -258,7 +255,7 @@ static bool is_replaced(const struct client *c, const struct topic_version *vers
 {
 	const struct row *latest;
 
-	if (!row->log || !c->takes_ranges || c->requested.history == APUS_KEEP_ALL ||
+	if (!row->log || !c->was_asked || c->requested.history == APUS_KEEP_ALL ||
 	    c->requested.durability == APUS_VOLATILE || !apus_guid_is_stream(&row->sample.writer))
 		return false;
 	latest = database_latest(&c->store->database, version, row->instance);
@@ -300,7 +297,7 @@ static void note_gap(struct client *c, const struct topic_version *version, cons
 	if (!same_guid(&o.guid, &row->sample.writer) || received_has(c, &mark.guid, mark.seq) ||
 	    (row->log && o.first_id < row->id && row->sample.seq > 1))
 		return;
-	if (c->resumes && !(c->repairs && c->takes_ranges))
+	if (c->resumes && !(c->repairs && c->was_asked))
 		feed_note(&c->feed, APUS_FEED_RESTORED,
 			  (struct apus_sample_identity){o.guid, row->sample.seq}, INT64_MIN);
 	else if (!received_has(c, &o.guid, row->sample.seq))
@@ -321,7 +318,7 @@ static void end_gap(struct client *c, const struct topic_version *version)
 		return;
 	if (!c->resumes) {
 		note_range(c, APUS_FEED_MISSING, (struct apus_feed_range){{{0}}, 1, 1, INT64_MIN});
-	} else if (c->takes_ranges) {
+	} else if (c->was_asked) {
 		feed_note(&c->feed, APUS_FEED_RESTORED, mark, INT64_MIN);
 		passed_mark(c, mark);
 	}
@@ -408,7 +405,7 @@ bool reports_row(struct client *c, const struct topic_version *version, const st
 	if (!introduce(c, version, row))
 		return false;
 	doubts_check_row(c, version, row);
-	if (row->flags & ROW_TOMBSTONE && c->takes_ranges)
+	if (row->flags & ROW_TOMBSTONE && c->was_asked)
 		feed_note(&c->feed, APUS_FEED_OPERAND,
 			  (struct apus_sample_identity){row->sample.writer, row->sample.seq},
 			  INT64_MIN);

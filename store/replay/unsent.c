@@ -78,7 +78,7 @@ static bool takes_notes(const struct client *c, const struct topic_version *vers
 	return c->requested.reliability == APUS_RELIABLE && !c->repairs && !c->round.repeats &&
 	       versions_fit(c, version) &&
 	       (c->phase == SEARCHING ? c->takes_identities && is_last_of_place(c, version)
-				      : c->takes_ranges);
+				      : c->was_asked);
 }
 
 void unsent_tell(struct client *c, int64_t after_id)

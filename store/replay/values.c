@@ -131,7 +131,7 @@ static bool is_owed(const struct client *c, const struct topic_version *version,
 	    (row->flags & ROW_LATE && c->requested.history != APUS_KEEP_ALL))
 		return false;
 	/* These rows overtake the writer's own history, which hides nothing. A search has yet to ask the reader. */
-	if (is_logged && (c->takes_ranges || c->phase == SEARCHING) && keeper_is_live(own))
+	if (is_logged && (c->was_asked || c->phase == SEARCHING) && keeper_is_live(own))
 		return true;
 	latest = database_latest(d, version, row->instance);
 	/* Only source times could place a late row in front of a dispose, and a clock may be wrong. */
@@ -247,7 +247,7 @@ static bool send_row(struct client *c, const struct topic_version *version, cons
 			      (sends_itself(c, row, own) ? APUS_FEED_FLAG_LIVE : 0);
 	}
 	/* A KEEP_LAST reader drops an event that it has, but orders a value among the other writers'. */
-	if (row->log && c->takes_ranges && !c->round.repeats &&
+	if (row->log && c->was_asked && !c->round.repeats &&
 	    c->requested.history != APUS_KEEP_ALL && restores_order(c, version, row)) {
 		if (!received_has(c, &row->sample.writer, row->sample.seq))
 			queue_push(&c->feed.outbox, &item);
@@ -350,7 +350,7 @@ static bool would_overtake(const struct client *c)
 	struct database *d = &c->store->database;
 	struct extent e = {c->store};
 
-	if (c->round.from_ns || !c->keeps_all || !c->takes_ranges || c->requested.coherent_access)
+	if (c->round.from_ns || !c->keeps_all || !c->was_asked || c->requested.coherent_access)
 		return false;
 	for (const struct topic_version *s = d->versions; (s = walk_version_from(c, s, 0));
 	     s = s->next)
@@ -379,7 +379,7 @@ static void leave_out_new_stream(struct client *c)
 	const struct source *own;
 	const struct writer_state *w;
 
-	if (!c->round.is_whole || !c->round.from_ns || !c->takes_ranges ||
+	if (!c->round.is_whole || !c->round.from_ns || !c->was_asked ||
 	    c->version->first_of_topic->next_of_topic)
 		return;
 	database_visit_latest(&c->store->database, c->version, 0, 2, list_latest, &l);
@@ -419,7 +419,7 @@ static void end_feed(struct client *c)
 {
 	unsent_end_round(c);
 	/* The number 0 ends a round. Without it, the reader reports that its store has left too early. */
-	if (c->takes_ranges && c->keeps_all)
+	if (c->was_asked && c->keeps_all)
 		feed_note(&c->feed, APUS_FEED_OPERAND, (struct apus_sample_identity){0}, INT64_MIN);
 }
 

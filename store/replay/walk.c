@@ -99,10 +99,8 @@ static bool offer_row(struct step *s, const struct row *row, struct cursor *curs
 	siblings_apply(s->c, s->version, &shown);
 	if (!s->offer(s->c, s->version, &shown, cursor))
 		return false;
-	if (row->log) {
+	if (row->log)
 		cursor->seq = row->sample.seq;
-		cursor->was_standby = row->flags & ROW_STANDBY;
-	}
 	return true;
 }
 

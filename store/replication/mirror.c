@@ -379,12 +379,12 @@ static void close_gap(struct store *store, const struct topic_version *version)
 		p->met_id = store->database.last_id;
 }
 
-/* A witness that has nothing new may have stopped before the gap. A store of 0.4 counts as a witness. */
+/* A witness that has nothing new may have stopped before the gap. */
 static void take_done(struct store *store, struct peer *p, struct link *from, int64_t number)
 {
 	struct link *l = awaiting(p, number);
-	const bool closes_gap = from->witness == RAN_DURING_GAP ||
-				(from->has_copied && (from->witness || !p->forgotten_ns));
+	const bool closes_gap =
+		from->witness == RAN_DURING_GAP || (from->has_copied && from->witness);
 
 	from->witness = 0;
 	from->has_all_rows = false;
@@ -684,8 +684,7 @@ static void answer(struct store *store, const struct peer *p, struct link *l)
 	if (!database_visit(d, l->version->id, l->after_id, l->last_id, add_row, l))
 		return;
 	l->after_id = l->last_id;
-	if (p->forgotten_ns &&
-	    !database_visit_tombstones(d, l->version,
+	if (!database_visit_tombstones(d, l->version,
 				       (struct apus_range){l->tombstone_id + 1, l->last_id}, false,
 				       add_tombstone, l))
 		return;

@@ -30,10 +30,9 @@ enum mirror_tag {
 	MIRROR_LAST_LOGICAL_TIME,
 	MIRROR_DEPTH,
 	MIRROR_FROM,
-	MIRROR_TO,   /**< the sender has the numbers from MIRROR_FROM to this one */
-	MIRROR_END,  /**< of the summary with this number */
-	MIRROR_DONE, /**< all rows for that summary have been sent */
-	/* Release 0.4 ignores the following notes. */
+	MIRROR_TO,        /**< the sender has the numbers from MIRROR_FROM to this one */
+	MIRROR_END,       /**< of the summary with this number */
+	MIRROR_DONE,      /**< all rows for that summary have been sent */
 	MIRROR_STORED,    /**< when the sender got the logged rows that follow, in microseconds */
 	MIRROR_DIGEST_TO, /**< the next digest is of the numbers from MIRROR_FROM to this one */
 	MIRROR_DIGEST,    /**< database_digest() */
@@ -45,7 +44,6 @@ enum mirror_tag {
 	MIRROR_CAUSE = APUS_FEED_HEARD + 1, /**< 1 plus the enum apus_feed_doubt of the next two */
 	MIRROR_ACCEPTED,                    /**< the doubt's accepted_seq */
 	MIRROR_DOUBT, /**< it concerns the numbers from MIRROR_FROM to this one */
-	/* A store of 0.5 also sends APUS_FEED_PROGRESS, which has no meaning any more. */
 	MIRROR_LARGE = APUS_FEED_CAUGHT_UP,    /**< this row follows at once */
 	MIRROR_FIRST_HASH = APUS_FEED_STANDBY, /**< the origin's first_hash */
 	MIRROR_FILLED = APUS_FEED_LACKS,       /**< origin_filled() */
@@ -55,7 +53,7 @@ enum mirror_tag {
 	MIRROR_ROW = APUS_FEED_VALUE, /**< plus its enum row_log and ROW_STANDBY */
 	MIRROR_LOG = 3,
 	MIRROR_DOUBTED = 4,    /**< added to MIRROR_ROW: the value may have ended; see ended.c */
-	MIRROR_TOMBSTONE = 16, /**< added to MIRROR_ROW; release 0.4 must not get it */
+	MIRROR_TOMBSTONE = 16, /**< added to MIRROR_ROW */
 };
 
 _Static_assert((int)MIRROR_DOUBT < APUS_FEED_REMOVED, "a summary uses that tag");

@@ -157,7 +157,7 @@ static void again_acknack(struct apus_wire_builder *b, const struct apus_wire_ac
 
 	require(s.id == APUS_WIRE_ACKNACK && s.acknack.count == a->count);
 	require(s.acknack.final == a->final);
-	require(s.acknack.has_room == a->has_room && s.acknack.room == a->room);
+	require(s.acknack.has_report == a->has_report && s.acknack.room == a->room);
 	require_seqset(&s.acknack.set, &a->set);
 }
 

@@ -169,7 +169,6 @@ end
 -- Messages ---------------------------------------------------------------------------------------
 
 local submessages = {
-    [0x80] = {name = "ROOM", room},
     [0x90] = {name = "TALLY", flag("tally.final", "Final"), reader, writer,
         int64("tally.end", "Counts the sequence numbers below"), int64("tally.passed", "Passed the filter"),
         int64("tally.applied_from", "Filter applied from"), octets("tally.signature", "Filter signature", 16),

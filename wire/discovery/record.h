@@ -151,7 +151,7 @@ struct apus_wire_octets {
 
 /**
  * ContentFilterProperty_t (RTPS 2.5 §9.6.4.2). A filter that is long, or has `added`, is announced in
- * parts instead, and only to peers with APUS_WIRE_FEATURE_WATCH_LISTS. Each APUS_PID_FILTER_PART is a
+ * parts instead, and only to Apus peers. Each APUS_PID_FILTER_PART is a
  * sequence of octets. Together they are the five texts and the parameters, each with its NUL.
  */
 struct apus_wire_filter {
@@ -167,7 +167,7 @@ struct apus_wire_filter {
 	struct apus_wire_text class_name; /**< filterClassName */
 	struct apus_wire_text expression;
 	/** Watch lists: "N/M EXPRESSION". The expression selects the keys of the additions after M, up to N,
-	 *  which lack their value. Releases up to 0.4 send no "/M", and ignore it. */
+	 *  which lack their value. */
 	struct apus_wire_text added;
 };
 

@@ -503,13 +503,12 @@ static void put_report(struct apus_wire_builder *b, const struct apus_wire_ackna
 
 	if (w.failed)
 		return;
-	apus_wire_sink_u32(&w, acknack->has_room ? acknack->room : UINT32_MAX);
+	apus_wire_sink_u32(&w, acknack->room);
 	sink_checkpoint(&w, &r->checkpoint);
 	apus_wire_sink_u32(&w, r->kept_bytes);
 	apus_wire_sink_u32(&w, r->buffer_bytes);
 	if (bytes)
 		apus_wire_sink_bytes(&w, r->ranges, bytes);
-	/* Apus 0.3 ignores a rest that is shorter than a range. */
 	if (r->arrival_us)
 		apus_wire_sink_u32(&w, r->arrival_us);
 }
@@ -534,11 +533,6 @@ int apus_wire_acknack(struct apus_wire_builder *b, const struct apus_wire_acknac
 	apus_wire_sink_u32(&w, acknack->count);
 	if (acknack->has_report)
 		put_report(b, acknack);
-	if (acknack->has_report || !acknack->has_room)
-		return 0;
-	w = reserve(b, APUS_WIRE_ROOM, 0, 4, 0);
-	if (!w.failed)
-		apus_wire_sink_u32(&w, acknack->room);
 	return 0;
 }
 

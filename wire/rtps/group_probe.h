@@ -3,7 +3,7 @@
  * The token of a PROBE between a writer and its readers.
  *
  * A probe by unicast sets a reader's mode. Each echo has the present mode, and the bytes of multicast
- * that the reader has ignored. Without APUS_WIRE_FEATURE_GROUP_MODES, an echo has the probe's token.
+ * that the reader has ignored.
  */
 #ifndef APUS_WIRE_RTPS_GROUP_PROBE_H
 #define APUS_WIRE_RTPS_GROUP_PROBE_H

@@ -42,12 +42,11 @@ enum apus_wire_id {
 	APUS_WIRE_HEARTBEAT_FRAG = 0x13,
 	APUS_WIRE_DATA = 0x15,
 	APUS_WIRE_DATA_FRAG = 0x16,
-	APUS_WIRE_ROOM = 0x80,  /**< Apus only: follows an ACKNACK, and is parsed as a part of it */
-	APUS_WIRE_TALLY = 0x90, /**< Apus only; Wireshark takes 0x81 for RTI's, from any vendor */
-	APUS_WIRE_PING = 0x91,  /**< Apus only */
-	APUS_WIRE_REPORT = 0x92,   /**< Apus only: stands in the place of a ROOM */
-	APUS_WIRE_PROBE = 0x93,    /**< Apus only */
-	APUS_WIRE_COPY = 0x94,     /**< Apus only: the first submessage, if any */
+	APUS_WIRE_TALLY = 0x90,  /**< Apus only; Wireshark takes 0x81 for RTI's, from any vendor */
+	APUS_WIRE_PING = 0x91,   /**< Apus only */
+	APUS_WIRE_REPORT = 0x92, /**< Apus only: parsed with the ACKNACK in front of it */
+	APUS_WIRE_PROBE = 0x93,  /**< Apus only */
+	APUS_WIRE_COPY = 0x94,   /**< Apus only: the first submessage, if any */
 	APUS_WIRE_PROGRESS = 0x95, /**< Apus only */
 	APUS_WIRE_BATCH = 0xa0,    /**< Apus only; see batch.h */
 };
@@ -314,9 +313,8 @@ struct apus_wire_acknack {
 	struct apus_wire_seqset set;
 	uint32_t count;
 	bool final;
-	bool has_room;   /**< a ROOM submessage follows */
+	bool has_report; /**< a REPORT follows, with the next two fields */
 	uint32_t room;   /**< samples that the reader can store, from set.base on */
-	bool has_report; /**< a REPORT follows, which includes the room */
 	struct apus_wire_report report;
 };
 

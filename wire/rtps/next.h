@@ -154,7 +154,7 @@ apus_wire_next_inline(struct apus_wire_message *m, struct apus_wire_submessage *
 		verdict = apus_wire_parse_batch(m, flags, body, bytes, &out->batch, records_out);
 	else
 		verdict = apus_wire_parse_other(m, body, out);
-	/* The length of an ACKNACK now includes a ROOM behind it. */
+	/* The length of an ACKNACK now includes a REPORT behind it. */
 	if (APUS_LIKELY(verdict != APUS_WIRE_MALFORMED))
 		m->offset = offset + APUS_WIRE_SUBHEADER_BYTES + out->bytes;
 	return verdict;

@@ -404,32 +404,30 @@ static bool parse_report(struct apus_wire_cursor *r, uint32_t bytes,
 	return true;
 }
 
-/* Adds a ROOM or REPORT submessage at `next` to the ACKNACK in front of it. Returns false if a REPORT
- * is malformed. */
-static bool parse_room(const struct apus_wire_message *m, const uint8_t *next,
-		       struct apus_wire_submessage *s)
+/* Adds a REPORT at `next` to the ACKNACK in front of it. Returns false if the REPORT is malformed. */
+static bool join_report(const struct apus_wire_message *m, const uint8_t *next,
+			struct apus_wire_submessage *s)
 {
 	const size_t left = (size_t)(m->bytes + m->length - next);
 	struct apus_wire_acknack *a = &s->acknack;
 	struct apus_wire_cursor r;
 	uint32_t bytes;
 
-	a->has_room = a->has_report = false;
+	a->has_report = false;
 	a->room = 0;
 	if (m->receiver.vendor != APUS_WIRE_VENDOR || left < 8 ||
 	    !(next[1] & APUS_WIRE_FLAG_LITTLE))
 		return true;
 	bytes = APUS_WIRE_SUBHEADER_BYTES + apus_wire_load_u16(next + 2, true);
 	a->has_report = next[0] == APUS_WIRE_REPORT && bytes <= left && bytes % 4 == 0;
-	if (!a->has_report && (next[0] != APUS_WIRE_ROOM || bytes != 8))
+	if (!a->has_report)
 		return true;
 	r = apus_wire_cursor_make(next + APUS_WIRE_SUBHEADER_BYTES,
 				  bytes - APUS_WIRE_SUBHEADER_BYTES, true);
 	s->bytes += bytes;
-	a->has_room = true;
 	a->room = apus_wire_take_u32(&r);
 	a->report.is_answer = next[1] & FLAG_FINAL;
-	return !a->has_report || parse_report(&r, bytes, &a->report);
+	return parse_report(&r, bytes, &a->report);
 }
 
 static bool parse_nack_frag(struct apus_wire_cursor *r, struct apus_wire_nack_frag *n)
@@ -588,7 +586,7 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 		return malformed_unless(parse_heartbeat_frag(r, &s->heartbeat_frag));
 	case APUS_WIRE_GAP: return malformed_unless(parse_gap(s->flags, r, &s->gap));
 	case APUS_WIRE_ACKNACK:
-		return malformed_unless(parse_room(m, body + s->bytes, s) &&
+		return malformed_unless(join_report(m, body + s->bytes, s) &&
 					parse_acknack(s->flags, r, &s->acknack));
 	case APUS_WIRE_PROBE:
 	case APUS_WIRE_COPY:

@@ -10,10 +10,6 @@
 
 #include <stddef.h>
 
-/** A product version as a number that can be compared. 0: the peer announces none. */
-#define APUS_WIRE_PRODUCT(major, minor, patch) \
-	((uint32_t)(major) << 16 | (uint32_t)(minor) << 8 | (uint32_t)(patch))
-
 enum apus_wire_quirk {
 	/** Its key-only payloads are in the order of member ids and have no headers. */
 	APUS_QUIRK_KEYS_BY_ID = 1 << 0,
@@ -60,10 +56,6 @@ static inline uint32_t apus_wire_quirks(uint16_t vendor, uint32_t product)
 		uint32_t before;
 		uint32_t quirks;
 	} table[] = {
-		/* Apus 0.1.0 announces no version. */
-		{APUS_WIRE_VENDOR, APUS_WIRE_PRODUCT(0, 0, 1),
-		 APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_TAKES_OLD_OBJECTS |
-			 APUS_QUIRK_REFUSES_NEW_OBJECTS},
 		{APUS_WIRE_VENDOR, UINT32_MAX,
 		 APUS_QUIRK_KEYS_BY_ID | APUS_QUIRK_KEEPS_STAMPS | APUS_QUIRK_TAKES_OLD_OBJECTS |
 			 APUS_QUIRK_SENDS_TALLIES},
@@ -99,9 +91,8 @@ static inline uint32_t apus_wire_quirks(uint16_t vendor, uint32_t product)
 
 /** The implementation at the other end of a match. All zero: a peer that follows the specifications. */
 struct apus_wire_peer {
-	uint32_t quirks; /**< enum apus_wire_quirk */
-	uint32_t
-		features; /**< enum apus_wire_feature; 0 for other vendors and for Apus before 0.3 */
+	uint32_t quirks;   /**< enum apus_wire_quirk */
+	uint32_t features; /**< enum apus_wire_feature; 0 unless apus_wire_is_current() */
 	uint16_t vendor;
 };
 
@@ -109,15 +100,22 @@ struct apus_wire_peer {
 static inline struct apus_wire_peer apus_wire_peer_of(uint16_t vendor, uint32_t product,
 						      uint32_t features)
 {
-	return (struct apus_wire_peer){.quirks = apus_wire_quirks(vendor, product),
-				       .features = vendor == APUS_WIRE_VENDOR ? features : 0,
-				       .vendor = vendor};
+	return (struct apus_wire_peer){
+		.quirks = apus_wire_quirks(vendor, product),
+		.features = apus_wire_is_current(vendor, product, features) ? features : 0,
+		.vendor = vendor};
 }
 
 /** True for any release of Apus. */
 static inline bool apus_wire_peer_is_apus(const struct apus_wire_peer *peer)
 {
 	return peer->vendor == APUS_WIRE_VENDOR;
+}
+
+/** True for Apus 0.7 or later, which has the protocol extensions. */
+static inline bool apus_wire_peer_is_current(const struct apus_wire_peer *peer)
+{
+	return peer->features != 0;
 }
 
 /** True if a match of this writer can use PINGs and REPORTs. Discovery's built-in writers do not,

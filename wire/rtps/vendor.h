@@ -15,37 +15,29 @@
 #define APUS_WIRE_VENDOR_FASTDDS 0x010f
 #define APUS_WIRE_VENDOR_CYCLONE 0x0110
 
+/** A product version as a number that can be compared. 0: the peer announces none. */
+#define APUS_WIRE_PRODUCT(major, minor, patch) \
+	((uint32_t)(major) << 16 | (uint32_t)(minor) << 8 | (uint32_t)(patch))
+
 /** Protocol extensions that an Apus participant announces in SPDP. A bit is never reused. */
 enum apus_wire_feature {
-	/** Its readers report their missing ranges and their room, and its writers use the reports. */
-	APUS_WIRE_FEATURE_REPORTS = 1 << 0,
-	/** It echoes PROBEs, and its readers take a group's GAPs only from their first HEARTBEAT on. */
-	APUS_WIRE_FEATURE_PROBES = 1 << 4,
-	/** It reads APUS_PID_FILTER_PART, and acknowledges a reader's record only once its writers apply the filter. */
-	APUS_WIRE_FEATURE_WATCH_LISTS = 1 << 5,
-	/** It receives on the ports that it sends from, and opens them through NAT. */
-	APUS_WIRE_FEATURE_NAT = 1 << 6,
+	/** Nine bits for the extensions that every participant has. Apus 0.7 tests each of them: PINGs and REPORTs,
+	 *  also of best-effort readers; PROBEs with group modes; PROGRESS; NAT; watch lists; questions and their ranges. */
+	APUS_WIRE_FEATURES_BASIC = 0x121571,
 	/** Its readers of user topics take BATCH submessages. */
 	APUS_WIRE_FEATURE_BATCHES = 1 << 7,
-	/** Its best-effort readers answer PINGs too. */
-	APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS = 1 << 8,
-	/** It answers the questions of control/participant/builtin/question.h. */
-	APUS_WIRE_FEATURE_QUESTIONS = 1 << 10,
-	/** Its readers follow the group mode in a PROBE; see wire/rtps/group_probe.h. */
-	APUS_WIRE_FEATURE_GROUP_MODES = 1 << 12,
-	/** Its readers tell a feed what they have, and take the notes of <apus/store.h> on ranges. */
-	APUS_WIRE_FEATURE_RECEIVED_RANGES = 1 << 17,
-	/** Its writers tell ordered subscribers their progress; see dataplane/writer/order.h. */
-	APUS_WIRE_FEATURE_PROGRESS = 1 << 20,
 };
 
 /** The features of this release. */
-#define APUS_WIRE_FEATURES                                                                        \
-	((uint32_t)APUS_WIRE_FEATURE_NAT | APUS_WIRE_FEATURE_REPORTS | APUS_WIRE_FEATURE_PROBES | \
-	 APUS_WIRE_FEATURE_BATCHES | APUS_WIRE_FEATURE_WATCH_LISTS |                              \
-	 APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS | APUS_WIRE_FEATURE_QUESTIONS |                    \
-	 APUS_WIRE_FEATURE_GROUP_MODES | APUS_WIRE_FEATURE_PROGRESS |                             \
-	 APUS_WIRE_FEATURE_RECEIVED_RANGES)
+#define APUS_WIRE_FEATURES ((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_BATCHES)
+
+/** True for Apus 0.7 or later. Any other peer is offered no extension. A client of a Discovery Server
+ *  announces no version. */
+static inline bool apus_wire_is_current(uint16_t vendor, uint32_t product, uint32_t features)
+{
+	return vendor == APUS_WIRE_VENDOR && (!product || product >= APUS_WIRE_PRODUCT(0, 7, 0)) &&
+	       (features & APUS_WIRE_FEATURES_BASIC) == APUS_WIRE_FEATURES_BASIC;
+}
 
 /** An ACKNACK to this vendor-specific writer is a NAT keep-alive. Its count is the sender's own port. */
 #define APUS_WIRE_EID_KEEPALIVE 0x004e4143u

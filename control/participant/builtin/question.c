@@ -41,8 +41,7 @@ int apus_ctl_send_directed(struct apus_dp_writer *w, const struct apus_prefix *t
 
 bool apus_ctl_takes_questions(const struct apus_ctl_participant *peer)
 {
-	return peer->local || (peer->record.vendor == APUS_WIRE_VENDOR &&
-			       peer->record.features & APUS_WIRE_FEATURE_QUESTIONS);
+	return peer->local || apus_ctl_participant_is_current(peer);
 }
 
 static void queue(struct apus_ctl_builtins *b, const struct apus_ctl_question *q,

@@ -15,7 +15,7 @@
 /** These go to endpoints. Stores get an enum apus_store_question. */
 enum {
 	/** `detail` is the reader's count of additions. `value` is the last sequence number that the
-	 *  reader must acknowledge, or -1 to let the writer choose it. Since 0.5, an int64_t follows the answer:
+	 *  reader must acknowledge, or -1 to let the writer choose it. An int64_t follows the answer:
 	 *  see apus_dp_durable_shed(). */
 	APUS_CTL_HAS_DELIVERED = 16,
 	APUS_CTL_HAS_CONFLICT = 17, /**< a reader has seen one at number `value`; no answer */

@@ -267,8 +267,7 @@ static bool has_confirmed(const struct apus_ctl_participant *peer,
 	const struct apus_guid reader = apus_guid_make(&peer->record.prefix, sedp->reader->eid);
 	const struct apus_dp_writer_state *s;
 
-	if (peer->record.vendor != APUS_WIRE_VENDOR ||
-	    !(peer->record.features & APUS_WIRE_FEATURE_WATCH_LISTS))
+	if (!apus_ctl_participant_is_current(peer))
 		return true;
 	s = apus_dp_writer_find_state(sedp->writer, &reader);
 	return s && s->net.confirmed >= seq;

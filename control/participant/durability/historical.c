@@ -121,13 +121,8 @@ static void survey_sources(struct survey *v)
 	     (m = apus_ctl_graph_next_match(g, r->endpoint, m));) {
 		const struct apus_ctl_endpoint *writer = apus_ctl_graph_endpoint_at(g, m->writer);
 
-		/* A store of 0.3 takes no questions. It deletes a feed of values when that is done. */
-		if (!apus_ctl_participant_is_store(writer->participant)) {
+		if (!apus_ctl_participant_is_store(writer->participant))
 			survey_writer(v, writer, m->id);
-		} else if (!apus_ctl_store_file(writer->participant)) {
-			v->found.has_store = v->found.awaits_store = true;
-			v->found.is_pending |= !r->resumes;
-		}
 	}
 	for (const struct apus_ctl_participant *peer = NULL;
 	     (peer = apus_ctl_graph_next_participant(g, peer));)

@@ -4,7 +4,7 @@
  *
  * A position is "apus-position-1 TOPIC SINCE GUID:LAST:TIME ... end", where TOPIC is a hash of the name.
  * Each word says that the reader has taken a writer's numbers from 1 to LAST. Format 2 adds words
- * "GUID+FIRST-LAST" for further ranges. A position without those has format 1, which 0.3 and 0.4 read.
+ * "GUID+FIRST-LAST" for further ranges. A position without those has format 1.
  */
 #include "control/participant/durability/internal.h"
 

@@ -67,8 +67,7 @@ static int inquire(struct apus_writer *feed, const struct apus_feed_range **rang
 
 	if (!reader)
 		return APUS_EAGAIN;
-	if (!apus_ctl_takes_questions(reader->participant) ||
-	    !(reader->participant->record.features & APUS_WIRE_FEATURE_RECEIVED_RANGES))
+	if (!apus_ctl_takes_questions(reader->participant))
 		return APUS_ENOTSUP;
 	if (!h && !(h = feed->received = calloc(1, sizeof(*h))))
 		return APUS_ENOMEM;

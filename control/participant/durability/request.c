@@ -4,7 +4,7 @@
  *
  * A request is GROUP_DATA: 16 bytes that mark it, its number, 1 if it is open, its time, and a GUID and a
  * sequence number for each recent writer. Its numbers have 8 bytes, little-endian.
- * An ordinary reader asks for the holes of its streams in the same form, under a mark that 0.3 ignores.
+ * An ordinary reader asks for the holes of its streams in the same form, under another mark.
  */
 #include "control/participant/durability/internal.h"
 

@@ -295,8 +295,6 @@ static int explain(const struct apus_writer *w, int rc)
 
 	if (rc == APUS_ENOENT && !apus_dp_durable_quorum(w))
 		cause = "a store cannot confirm best-effort samples; make the writer reliable";
-	else if (rc == APUS_ENOENT && w->answers)
-		cause = "no store keeps this topic; run `apus store --db FILE` in this domain, of release 0.4 or later for a stream";
 	else if (rc == APUS_ENOENT)
 		cause = "no store keeps this topic; run `apus store --db FILE` in this domain";
 	else if (rc == APUS_EDEADLK)
@@ -393,11 +391,10 @@ void apus_ctl_durability_check(struct apus_participant *p, const struct apus_wri
 		return;
 	apus_warn_once(&p->durability->store_warned,
 		       "writer \"%s\" is %s but finds no store, so its samples end with it; "
-		       "run `apus store --db FILE` in this domain%s",
+		       "run `apus store --db FILE` in this domain",
 		       w->topic,
 		       w->endpoint->record->qos.durability == APUS_TRANSIENT ? "TRANSIENT"
-									     : "PERSISTENT",
-		       w->answers ? ", of release 0.4 or later for a stream" : "");
+									     : "PERSISTENT");
 }
 
 struct apus_mono apus_ctl_durability_poll(struct apus_participant *p, struct apus_mono now)

@@ -356,7 +356,7 @@ void apus_ctl_mtu_probe(void *user, struct apus_ctl_participant *peer, struct ap
 {
 	struct apus_participant *p = user;
 	struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_SIZE];
-	const bool echoes = apus_ctl_echoes_probes(peer);
+	const bool echoes = apus_ctl_participant_is_current(peer);
 	int64_t wait_ns;
 
 	if (!is_in_use(peer, a) ||

@@ -139,8 +139,7 @@ void apus_ctl_nat_translate(void *user, const struct apus_ctl_endpoint *local,
 	const struct flow_key key = {local->is_writer ? writer->worker : reader->worker,
 				     peer->record.prefix, addr->port};
 	const bool is_named = p->config.peer_count && !peer->same_host &&
-			      peer->record.vendor == APUS_WIRE_VENDOR &&
-			      peer->record.features & APUS_WIRE_FEATURE_NAT &&
+			      apus_ctl_participant_is_current(peer) &&
 			      next_named(p, peer, &(uint32_t){0});
 	struct apus_ctl_address *a = apus_ctl_discovery_validated(p->discovery, peer);
 	struct flow *f;

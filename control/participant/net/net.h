@@ -166,8 +166,6 @@ void apus_ctl_domain_announce_on_loopback(struct apus_participant *p);
 apus_ctl_prober_fn apus_ctl_race_probe;
 void apus_ctl_race_on_echo(struct apus_participant *p, const struct apus_dp_addr *from,
 			   uint64_t token);
-/** True if a peer answers PROBE submessages. */
-bool apus_ctl_echoes_probes(const struct apus_ctl_participant *peer);
 /** Sends a datagram of `bytes` that may not be fragmented; 0 means a small one. Returns false if the peer
  *  cannot be asked now. Needs the control worker's lock, like the next call. */
 bool apus_ctl_size_probe_send(struct apus_participant *p, const struct apus_ctl_participant *peer,

@@ -276,7 +276,8 @@ static void list_hosts(const struct apus_participant *p, struct apus_ctl_paths *
 
 	s->host_count = 0;
 	while (apus_ctl_paths_own(p, 0) && (peer = apus_ctl_graph_next_participant(p->graph, peer)))
-		if (peer->proved && apus_ctl_echoes_probes(peer) && pair_addresses(p, peer, pair))
+		if (peer->proved && apus_ctl_participant_is_current(peer) &&
+		    pair_addresses(p, peer, pair))
 			add_pair(p, pair, now);
 }
 

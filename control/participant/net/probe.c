@@ -43,12 +43,6 @@ uint64_t apus_ctl_size_token(const struct apus_ctl_address *a, bool is_small)
 	return a->token | a->size.probe_bytes | (is_small ? 3 : 1);
 }
 
-bool apus_ctl_echoes_probes(const struct apus_ctl_participant *peer)
-{
-	return peer->record.vendor == APUS_WIRE_VENDOR &&
-	       peer->record.features & APUS_WIRE_FEATURE_PROBES;
-}
-
 /* Probes pass by the mirror, because each tests one network. */
 void apus_ctl_probe_send(const struct apus_participant *p, const struct apus_dp_addr *to,
 			 const struct apus_wire_probe *probe)
@@ -137,7 +131,7 @@ bool apus_ctl_size_probe_send(struct apus_participant *p, const struct apus_ctl_
 
 	apus_dp_out_flush(out);
 	out->queue = &padder.queue;
-	if (apus_ctl_echoes_probes(peer))
+	if (apus_ctl_participant_is_current(peer))
 		(void)apus_wire_probe(
 			apus_dp_out_at(out, &a->addr, &peer->record.prefix, APUS_WIRE_PROBE_BYTES),
 			&(struct apus_wire_probe){.token = apus_ctl_size_token(a, !bytes)});

@@ -59,7 +59,7 @@ void apus_ctl_race_probe(void *user, struct apus_ctl_participant *peer, struct a
 	bool has_rival = false;
 
 	if (a != apus_ctl_discovery_validated(p->discovery, peer) ||
-	    !apus_ctl_echoes_probes(peer) || apus_ctl_paths_own(p, 0))
+	    !apus_ctl_participant_is_current(peer) || apus_ctl_paths_own(p, 0))
 		return;
 	for (uint32_t i = 0; i < count; i++)
 		has_rival |= is_rival(&all[i], a, now);

@@ -135,18 +135,8 @@ enum apus_dp_admit_result apus_dp_catchup_screen(struct apus_dp_reader_state *s,
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_catchup *catchup = &r->durable.catchup;
 
-	if (!is_of_log(s, a))
+	if (!is_of_log(s, a) || s->durable.is_feed)
 		return APUS_DP_STORED;
-	/* A store of 0.4 leaves out what a dispose hides, so it must not overtake a writer that was held. */
-	if (s->durable.is_feed) {
-		const struct apus_dp_reader_state *original =
-			s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES ? NULL
-									     : live_original(r, a);
-
-		return original && original->durable.was_held && !original->durable.is_stream
-			       ? apus_dp_durable_drop(r)
-			       : APUS_DP_STORED;
-	}
 	if (!may_hold(s)) {
 		if (!apus_dp_backlog_waits(s, a, now))
 			return APUS_DP_STORED;
@@ -438,8 +428,7 @@ void apus_dp_catchup_admitted(struct apus_dp_reader_state *s, const struct apus_
 
 	if (!s->durable.is_feed || !is_of_log(s, a))
 		return;
-	s->durable.is_unfinished =
-		!s->durable.is_log && s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES;
+	s->durable.is_unfinished = !s->durable.is_log;
 	if (!is_new)
 		return;
 	catchup->progress_at = now;

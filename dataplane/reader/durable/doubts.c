@@ -55,6 +55,6 @@ void apus_dp_doubts_report_unsent(struct apus_dp_reader *r, struct apus_mono now
 
 void apus_dp_doubts_take(struct apus_dp_reader *r, uint32_t causes, struct apus_mono now)
 {
-	/* A store of 0.5 also reports concurrent writers, which have no order. */
+	/* A race has no text. */
 	report_doubts(r, causes % (1U << UNSENT) & ~(1U << APUS_FEED_DOUBTS_RACE), now);
 }

@@ -274,8 +274,7 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 	/* Each store has its own order of concurrent writers, and the reader takes each sample from the quickest.
 	 * In a log without keys, no writer's sample replaces another's. */
 	if ((present->is_stored || !s->reader->key_plan->max_bytes) && !present->is_end &&
-	    !(known && known->is_received) &&
-	    s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES && apus_dp_catchup_lacks(s, a))
+	    !(known && known->is_received) && apus_dp_catchup_lacks(s, a))
 		return true;
 	/* An older value has arrived after this one, or two stores disagree. */
 	if (known)
@@ -293,8 +292,7 @@ static bool wants_stored(const struct apus_dp_latest *l, const struct apus_dp_re
 		return false;
 	/* A feed has the logs in order, also those that its store got in another order. */
 	if (tag & APUS_FEED_FLAG_EVENT &&
-	    (l->match_id == s->match_id || (present->is_stored && is_newer)) &&
-	    s->peer.features & APUS_WIRE_FEATURE_RECEIVED_RANGES)
+	    (l->match_id == s->match_id || (present->is_stored && is_newer)))
 		return true;
 	/* The store has yet to hear the present value, or has missed its writer for good. A full list
 	 * may have left that writer out. */

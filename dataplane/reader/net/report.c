@@ -226,7 +226,7 @@ void apus_dp_reader_report(struct apus_dp_reader_state *s, struct apus_wire_ackn
 	}
 	if (ranges.count)
 		watch_newest(&ranges, now);
-	a->has_report = a->has_room = true;
+	a->has_report = true;
 	if (a->set.base != s->net.reports.base)
 		s->net.reports.moved_at = now;
 	s->net.reports.base = a->set.base;
@@ -281,7 +281,8 @@ void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_
 	/* A wait for the other of two networks is no queue of the path. */
 	const int64_t arrival_ns = now.ns - (worker->merger ? worker->merger->held_ns : 0);
 	/* The ACKNACK of a best-effort reader only carries the REPORT. */
-	struct apus_wire_acknack carrier = {.set.base = 1, .final = true, .has_report = true};
+	struct apus_wire_acknack carrier = {
+		.set.base = 1, .final = true, .has_report = true, .room = UINT32_MAX};
 	struct apus_dp_reports *r = &s->net.reports;
 
 	if (s->local || s->shm || (s->reliable && !s->net.window.heartbeat_seen) ||
@@ -302,6 +303,6 @@ void apus_dp_reader_ping(struct apus_dp_reader_state *s, const struct apus_wire_
 	carrier.report = r->next;
 	if (s->reliable)
 		apus_dp_reader_queue_ack(s);
-	else if (s->peer.features & APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS)
+	else
 		apus_dp_reader_put_ack(s, &carrier);
 }

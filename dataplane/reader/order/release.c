@@ -181,7 +181,7 @@ void apus_dp_order_match(struct apus_dp_reader_state *s)
 	struct apus_dp_reader_state **link;
 
 	if (!apus_dp_subscriber_is_ordered(subscriber) || !s->reliable || !s->publisher.value ||
-	    !(s->peer.features & APUS_WIRE_FEATURE_PROGRESS) || s->durable.is_on ||
+	    !apus_wire_peer_is_current(&s->peer) || s->durable.is_on ||
 	    s->reader->durable.resumes || s->reader->config.sink)
 		return;
 	subscriber->order.worker = s->reader->worker;

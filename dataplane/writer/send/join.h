@@ -5,10 +5,10 @@
 
 #include "dataplane/writer/send/sender.h"
 
-/** True if a reader can be told to leave its group. */
+/** True if a reader echoes probes, and can be told to leave its group. */
 static inline bool apus_dp_has_modes(const struct apus_dp_writer_state *s)
 {
-	return s->match->peer.features & APUS_WIRE_FEATURE_GROUP_MODES;
+	return apus_wire_peer_is_current(&s->match->peer);
 }
 
 /** True if a late reader lacks more of the history than a first window. */
@@ -25,7 +25,7 @@ static inline bool apus_dp_lacks_history(const struct apus_dp_writer *w,
 static inline void apus_dp_writer_open_reach(struct apus_dp_writer *w,
 					     struct apus_dp_writer_state *s)
 {
-	const bool echoes = s->match->peer.features & APUS_WIRE_FEATURE_PROBES;
+	const bool echoes = apus_dp_has_modes(s);
 	struct apus_dp_reach *r = &s->net.reach;
 
 	/* Nothing repairs the losses of a best-effort reader, so it joins only after an echo
@@ -33,7 +33,7 @@ static inline void apus_dp_writer_open_reach(struct apus_dp_writer *w,
 	r->place = (apus_dp_is_reliable(s) || !echoes) && !r->failures ? APUS_DP_MEMBER
 								       : APUS_DP_JOINING;
 	/* Only a subflow of its own gives a reader's repairs congestion control (group/slow-joiner). */
-	if (apus_dp_has_modes(s) && (r->failures || apus_dp_lacks_history(w, s)))
+	if (echoes && (r->failures || apus_dp_lacks_history(w, s)))
 		r->place = r->failures ? APUS_DP_APART : APUS_DP_BEHIND;
 	if (r->place == APUS_DP_BEHIND)
 		r->since = apus_quick_mono(&w->worker->clock); /* its first burst is no flood */

@@ -8,7 +8,7 @@
  * IP group too. If it still fares worse beside the group than while the group rests, the switch floods.
  *
  * A reader that only held the others up, or needs a long history, joins once it has caught up. A scout returns
- * if unicast is congested too, and a reader of release 0.3 with its first echo. Any other must pass a trial, in
+ * if unicast is congested too. Any other must pass a trial, in
  * which its own subflow goes on. Without members, the group gets a copy of that subflow. Trials back off.
  *
  * This file chooses the place of each reader, an enum apus_dp_group_place, once in each round. The files in
@@ -106,7 +106,7 @@ static void evaluate(struct apus_dp_writer *w, struct apus_dp_writer_state *s, s
 	if (v->is_measured && r->meter.bytes)
 		apus_dp_reach_add_strikes(w, s, v);
 	r->misses += is_on_trial(r) && r->echo != APUS_DP_ECHO_GROUP;
-	if (is_in_group(w, s) && !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES) &&
+	if (is_in_group(w, s) && !apus_dp_has_modes(s) &&
 	    sent_in_round(apus_dp_writer_subflow_of(w, s))) {
 		if (apus_dp_meter_loss(&r->meter) > UNREACHED_LOSS)
 			v->has_moved |= apus_dp_reach_miss(w, s, 2, v->now);

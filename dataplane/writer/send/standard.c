@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The rules for readers that send only ACKNACKs and NACK_FRAGs: other vendors, Apus 0.1 and 0.2, and the
- * topics of discovery.
+ * The rules for readers that send only ACKNACKs and NACK_FRAGs: other vendors, and the topics
+ * of discovery.
  *
  * The highest number that a reader names shows which HEARTBEATs it has seen. That gives the round trip and
  * the bytes that have left the network. The bytes that it requests count as lost.

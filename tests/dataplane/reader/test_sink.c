@@ -108,7 +108,9 @@ static void test_previous_reaches_over_filtered_numbers_only(void **state)
 	assert_int_equal(apus_dp_reader_create(pair.b.worker, &c, &r), 0);
 	snap->generation = snap->match_count = 1;
 	snap->match[0] = (struct apus_dp_writer_match){
-		.match_id = 1, .peer = apus_wire_peer_of(APUS_WIRE_VENDOR, 0, 1), .reliable = true};
+		.match_id = 1,
+		.peer = apus_wire_peer_of(APUS_WIRE_VENDOR, 0, APUS_WIRE_FEATURES),
+		.reliable = true};
 	apus_dp_worker_take_turn(pair.b.worker);
 	r->port.snapshot = snap;
 	apus_dp_reader_adopt(r, pair.now);

@@ -507,7 +507,7 @@ static void run(uint64_t seed, uint64_t steps)
 	}
 	wire_pair_init(&p, seed);
 	/* In the model, a best-effort sample leaves at once, whatever the wire loses. */
-	p.b.peer.features &= ~APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS;
+	p.b.peer.features = o.reliable ? APUS_WIRE_FEATURES : 0;
 	wire_endpoints_init(&p, &e, &o);
 	e.reader->inbox.filter = by_number;
 	wire_match(&p, &e, true, &o);

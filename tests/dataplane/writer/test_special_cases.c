@@ -114,7 +114,7 @@ static struct apus_dp_addr elsewhere(void)
 static void form_group(void)
 {
 	for (uint32_t i = 0; i < fan.count; i++) {
-		fan.snapshot->match[i].peer.features = APUS_WIRE_FEATURE_PROBES;
+		fan.snapshot->match[i].peer.features = APUS_WIRE_FEATURES_BASIC;
 		fan.snapshot->match[i].multicast =
 			apus_dp_addr_v4((const uint8_t[]){239, 255, 0, 1}, 7401);
 	}
@@ -266,7 +266,7 @@ static void a_record_that_varies_by_peer_is_not_multicast(void **state)
 static void enable_reports(void)
 {
 	for (uint32_t i = 0; i < fan.count; i++) {
-		fan.snapshot->match[i].peer.features |= APUS_WIRE_FEATURE_REPORTS;
+		fan.snapshot->match[i].peer.features = APUS_WIRE_FEATURES_BASIC;
 		fan.snapshot->match[i].match_id += fan.count;
 	}
 	adopt();
@@ -279,7 +279,6 @@ static void report(uint32_t reader, uint32_t count, struct apus_wire_report repo
 	const struct apus_wire_acknack a = {.set.base = 1,
 					    .count = count,
 					    .final = true,
-					    .has_room = true,
 					    .room = UINT32_MAX,
 					    .has_report = true,
 					    .report = report};

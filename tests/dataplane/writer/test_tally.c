@@ -264,8 +264,7 @@ static void incomplete_samples_are_lost(void **state)
 		.depth = 1, .max_samples = 8, .assembly_max = places, .blob_bytes = 60000};
 	received = 0;
 	wire_pair_init_as(&pair, 1, 0x01ee, 1344);
-	pair.b.peer.features &=
-		~APUS_WIRE_FEATURE_BEST_EFFORT_REPORTS; /* the writer skips nothing */
+	pair.b.peer.features = 0; /* the writer skips nothing */
 	wire_endpoints_init(&pair, &ends, &options);
 	wire_match(&pair, &ends, true, &options);
 	wire_set(&pair, 50, 0, 0);

@@ -334,7 +334,7 @@ static uint32_t quirks_with(uint16_t vendor, uint16_t pid, const uint8_t *value,
 
 static uint32_t features_with(uint16_t vendor, size_t bytes)
 {
-	static const uint8_t mask[4] = {1, 0, 0, 1};
+	static const uint8_t mask[4] = {0x71, 0x15, 0x12, 1};
 
 	quirks_with(vendor, APUS_PID_FEATURES, mask, bytes);
 	return apus_wire_peer_of(record.vendor, record.product, record.features).features;
@@ -348,13 +348,16 @@ static void test_only_apus_has_features(void **state)
 	(void)state;
 	assert_int_equal(features_with(APUS_WIRE_VENDOR_CYCLONE, 4), 0);
 	assert_int_equal(features_with(APUS_WIRE_VENDOR, 0), 0);
-	assert_int_equal(features_with(APUS_WIRE_VENDOR, 4), 0x01000001);
+	assert_int_equal(features_with(APUS_WIRE_VENDOR, 4), 0x01121571);
+	assert_true(apus_wire_is_current(APUS_WIRE_VENDOR, APUS_WIRE_PRODUCT(0, 7, 0), 0x121571));
+	assert_false(apus_wire_is_current(APUS_WIRE_VENDOR, APUS_WIRE_PRODUCT(0, 6, 0), 0x121571));
+	assert_false(apus_wire_is_current(APUS_WIRE_VENDOR, 0, 0x1571));
 	record.version_major = 2;
 	bytes = apus_wire_participant_encode(&record, payload, sizeof(payload));
 	assert_true(bytes > 0);
 	assert_int_equal(apus_wire_participant_decode(payload, (size_t)bytes, &record),
 			 APUS_WIRE_ACCEPT);
-	assert_int_equal(record.features, 0x01000001);
+	assert_int_equal(record.features, 0x01121571);
 }
 
 /* A version counts only under its own vendor's parameter, and a damaged one counts as none. */
@@ -371,8 +374,8 @@ static void test_version_decides_the_quirks(void **state)
 		    APUS_QUIRK_FAST_2_DIALECT);
 	assert_true(quirks_with(APUS_WIRE_VENDOR_FASTDDS, APUS_PID_VERSION, three, 4) &
 		    APUS_QUIRK_FAST_2_DIALECT);
-	assert_false(quirks_with(APUS_WIRE_VENDOR, APUS_PID_VERSION, three, 4) &
-		     APUS_QUIRK_REFUSES_NEW_OBJECTS);
+	quirks_with(APUS_WIRE_VENDOR, APUS_PID_VERSION, three, 4);
+	assert_int_equal(record.product, APUS_WIRE_PRODUCT(3, 2, 1));
 	assert_int_equal(quirks_with(0x0101, APUS_PID_FASTDDS_VERSION, three, 4), 0);
 
 	memcpy(cyclone + 24, "h.1/0.10.5/Lin/ux", 18);

@@ -18,9 +18,9 @@ sys.path.insert(0, str(ROOT / "tests/interop"))
 from lib import capture  # noqa: E402
 
 EXPECTED = {
-    "submessage": "COPY,ROOM,REPORT,PING,PROBE,PROGRESS,TALLY,BATCH",
+    "submessage": "COPY,REPORT,PING,PROBE,PROGRESS,TALLY,BATCH",
     "reader": ",".join(["0x00000107"] * 5), "writer": ",".join(["0x00000202"] * 5),
-    "copy.flow": "21", "copy.number": "22", "copy.network": "1", "copy.sparse": "1", "room": "33,33",
+    "copy.flow": "21", "copy.number": "22", "copy.network": "1", "copy.sparse": "1", "room": "33",
     "missing.seq": "41,44", "missing.fragment": "0,3", "missing.count": "2,4",
     "checkpoint.stamp": "51,61", "checkpoint.bytes": "52,62", "checkpoint.samples": "53,63",
     "report.arrival": "56",

@@ -19,7 +19,6 @@ static void build_report(struct apus_wire_range range)
 {
 	uint8_t ranges[APUS_WIRE_RANGE_BYTES];
 	const struct apus_wire_acknack a = {.set.base = 5,
-					    .has_room = true,
 					    .room = 9,
 					    .has_report = true,
 					    .report = {.checkpoint = checkpoint,

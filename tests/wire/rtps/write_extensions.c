@@ -38,16 +38,14 @@ static void put_batch(struct apus_wire_builder *b)
 int main(void)
 {
 	uint8_t bytes[1472], ranges[2 * APUS_WIRE_RANGE_BYTES];
-	struct apus_wire_acknack ack = {reader, writer, {1}, .has_room = true, .room = 33};
+	struct apus_wire_acknack ack = {reader, writer, {1}, .has_report = true, .room = 33};
 	struct apus_wire_builder b;
 
 	apus_wire_begin(&b, bytes, sizeof(bytes), &(struct apus_prefix){{1}});
 	apus_wire_copy_store(bytes + b.length, &(struct apus_wire_copy){21, 22, 1, true});
 	b.length += APUS_WIRE_COPY_BYTES;
-	apus_wire_acknack(&b, &ack);
 	apus_wire_range_store(ranges, 0, (struct apus_wire_range){41, 0, 2});
 	apus_wire_range_store(ranges, 1, (struct apus_wire_range){44, 3, 4});
-	ack.has_report = true;
 	ack.report = (struct apus_wire_report){{51, 52, 53}, 54, 55, 56, true, 2, ranges};
 	apus_wire_acknack(&b, &ack);
 	apus_wire_ping(&b, &(struct apus_wire_ping){reader, writer, {61, 62, 63}, 64, 65});

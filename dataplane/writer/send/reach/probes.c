@@ -3,7 +3,7 @@
  * unicast tells a reader whether to take the group's samples, to count them in a trial, or to leave the group. */
 #include "dataplane/writer/send/reach/parts.h"
 
-/* Returns true if the reader has moved. A reader without modes can only return by an echo. */
+/* Returns true if the reader has moved. A reader without modes never returns. */
 bool apus_dp_reach_miss(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint8_t weight,
 			struct apus_mono now)
 {
@@ -35,7 +35,7 @@ void apus_dp_reach_probe_all(struct apus_dp_writer *w)
 	APUS_DP_EACH_MATCH (s, w) {
 		struct apus_dp_reach *r = &s->net.reach;
 
-		if (!s->net.reach.place || !(s->match->peer.features & APUS_WIRE_FEATURE_PROBES))
+		if (!s->net.reach.place || !apus_dp_has_modes(s))
 			continue;
 		if (mode_for(s) != APUS_WIRE_GROUP_LEAVE &&
 		    (!probed || !apus_dp_addr_equal(probed, &s->match->multicast))) {
