@@ -255,9 +255,11 @@ static struct apus_ctl_path path_of(const struct apus_ctl_graph *g,
 				    const struct apus_wire_endpoint_locators *own)
 {
 	const struct apus_ctl_locator_policy *policy = &g->config.locators;
+	/* A peer on the host channel shares our memory, so its addresses need no validation. */
+	const bool is_trusted = p->local || apus_ctl_is_channel(&p->proof);
 	const struct apus_ctl_locator_side side = {
 		.same_host = p->same_host,
-		.proof = g->config.await_proof && !p->local ? &p->proof : NULL,
+		.proof = g->config.await_proof && !is_trusted ? &p->proof : NULL,
 		.from = &p->from,
 		.is_translated = apus_ctl_locators_is_translated(policy, &p->record, &p->proof)};
 	struct apus_ctl_path path = {.reason = APUS_CTL_REASON_NONE};
@@ -562,6 +564,8 @@ static void resolve_participant(struct apus_ctl_graph *g, struct apus_ctl_partic
 		p->metatraffic = p->chosen;
 	if (p->role == APUS_CTL_SERVER)
 		p->metatraffic = p->server;
+	else if (apus_ctl_is_channel(&p->from))
+		p->metatraffic = p->from;
 	resolve_paths(g, p, changed);
 	for (int i = 0; i < BUILTIN_COUNT && !p->local; i++)
 		sync_builtin(g, p, i);
@@ -634,6 +638,8 @@ static int add_participant(struct apus_ctl_graph *g,
 	if (p) {
 		result = memcmp(&p->record, record, sizeof(*record)) == 0 &&
 					 p->same_host == same_host && p->role == source->role &&
+					 apus_ctl_is_channel(&p->from) ==
+						 apus_ctl_is_channel(&source->from) &&
 					 apus_dp_addr_equal(&p->server, &source->server)
 				 ? APUS_CTL_UNCHANGED
 				 : APUS_CTL_CHANGED;

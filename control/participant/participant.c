@@ -10,6 +10,7 @@
 #include "control/participant/net/feeds.h"
 #include "control/participant/net/net.h"
 #include "control/participant/net/times.h"
+#include "control/participant/shm/channel.h"
 #include "control/participant/shm/shm.h"
 #include "control/participant/status/stats_socket.h"
 #include "control/participant/status/status.h"
@@ -549,9 +550,10 @@ static void control_round(struct apus_participant *p)
 	/* A new match of a best-effort reader is published at once. Its writer has been acknowledged,
 	 * and may write or even end before the next poll; see builtin/introduction.h. */
 	match = apus_ctl_graph_best_effort_match(p->graph);
-	do
-		work = apus_dp_worker_poll(p->control, now);
-	while (work > 0 && apus_mono_now().ns - now.ns < APUS_NS_PER_MS &&
+	do {
+		work = apus_ctl_channel_receive(p, now);
+		work += apus_dp_worker_poll(p->control, now);
+	} while (work > 0 && apus_mono_now().ns - now.ns < APUS_NS_PER_MS &&
 	       match == apus_ctl_graph_best_effort_match(p->graph));
 	if (match != apus_ctl_graph_best_effort_match(p->graph))
 		apus_ctl_departure_note_arrival(p);
@@ -561,6 +563,7 @@ static void control_round(struct apus_participant *p)
 	apus_ctl_bundle_set_backoff(p, apus_ctl_discovery_backoff_ns(p->discovery, now));
 	next = p->security ? apus_ctl_security_poll(p, now) : (struct apus_mono){INT64_MAX};
 	next = apus_mono_min(next, apus_ctl_discovery_turn(p->discovery, now));
+	next = apus_mono_min(next, apus_ctl_channel_poll(p, now));
 	next = apus_mono_min(next, apus_ctl_domain_types_turn(p, now));
 	next = apus_mono_min(next, apus_ctl_domain_alive_turn(p, now));
 	apus_dp_worker_end_turn(p->control);
@@ -710,9 +713,11 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 		rc = p->config.transport == APUS_CTL_TRANSPORT_WORKER
 			     ? open_relayed(p, why, why_bytes)
 			     : open_workers(p, why, why_bytes);
+	if (rc == 0)
+		rc = apus_ctl_channel_open(p);
 	if (rc != 0)
 		return rc;
-	p->builtin->control_exit = p->control->config.queue;
+	p->builtin->control_exit = p->control->out.queue;
 	rc = apus_ctl_mtu_open(p);
 	if (p->security)
 		apus_ctl_security_attach(p);
@@ -776,6 +781,7 @@ static void close_parts(struct apus_participant *p)
 	apus_ctl_host_groups_prune(p);
 	apus_ctl_nat_close(p);
 	apus_ctl_peers_close(p);
+	apus_ctl_channel_close(p);
 	apus_ctl_domain_shm_close(p);
 	apus_ctl_domain_close_port(p);
 	apus_dp_netwatch_close(p->netwatch_fd);

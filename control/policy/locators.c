@@ -44,10 +44,16 @@ static bool is_own(const struct apus_ctl_locator_policy *policy, const struct ap
 	return false;
 }
 
+static bool is_this_host(const struct apus_ctl_locator_policy *policy,
+			 const struct apus_dp_addr *addr)
+{
+	return apus_ctl_is_channel(addr) || is_loopback(addr) || is_own(policy, addr);
+}
+
 bool apus_ctl_locators_same_host(const struct apus_ctl_locator_policy *policy,
 				 const struct apus_dp_addr *from)
 {
-	return from->family && (is_loopback(from) || is_own(policy, from));
+	return from->family && is_this_host(policy, from);
 }
 
 /* Leading bits two addresses of one family share; IPv4 addresses count from their own first bit. */
@@ -242,12 +248,6 @@ static uint32_t collect(const struct apus_ctl_locator_policy *policy,
 		out[count++].addr.port = out[0].addr.port;
 	}
 	return count;
-}
-
-static bool is_this_host(const struct apus_ctl_locator_policy *policy,
-			 const struct apus_dp_addr *addr)
-{
-	return is_loopback(addr) || is_own(policy, addr);
 }
 
 /* Keeps the candidates on the host that has proved itself. All addresses of this host are one host. */
@@ -470,6 +470,9 @@ const char *apus_ctl_addr_text(const struct apus_dp_addr *addr, char *text_out)
 {
 	struct apus_locator locator = apus_dp_addr_to_locator(addr);
 
-	apus_ctl_locator_text(&locator, text_out, APUS_LOCATOR_TEXT_BYTES);
+	if (apus_ctl_is_channel(addr))
+		snprintf(text_out, APUS_LOCATOR_TEXT_BYTES, "a Unix socket");
+	else
+		apus_ctl_locator_text(&locator, text_out, APUS_LOCATOR_TEXT_BYTES);
 	return text_out;
 }

@@ -63,6 +63,28 @@ struct apus_ctl_locator_side {
 	bool is_translated;              /**< `proof` stands for all its addresses */
 };
 
+/** The address of a participant on the host channel (participant/shm/channel.h). It is never announced. */
+static inline struct apus_dp_addr apus_ctl_channel_addr(const struct apus_prefix *participant)
+{
+	struct apus_dp_addr addr = {.family = AF_UNIX, .port = 1};
+
+	memcpy(addr.ip + 4, participant, sizeof(*participant));
+	return addr;
+}
+
+static inline bool apus_ctl_is_channel(const struct apus_dp_addr *addr)
+{
+	return addr->family == AF_UNIX;
+}
+
+static inline struct apus_prefix apus_ctl_channel_prefix(const struct apus_dp_addr *addr)
+{
+	struct apus_prefix participant;
+
+	memcpy(&participant, addr->ip + 4, sizeof(participant));
+	return participant;
+}
+
 /** One address that might be used. */
 struct apus_ctl_candidate {
 	struct apus_dp_addr addr;
@@ -134,7 +156,7 @@ bool apus_ctl_locators_multicast(const struct apus_ctl_locator_policy *policy,
 				 const struct apus_wire_locators *participant,
 				 struct apus_dp_addr *addr_out);
 
-/** True if a datagram from this address was sent by this host (loopback, or one of our addresses). */
+/** True if a datagram from this address was sent by this host (the channel, loopback, or one of our addresses). */
 bool apus_ctl_locators_same_host(const struct apus_ctl_locator_policy *policy,
 				 const struct apus_dp_addr *from);
 

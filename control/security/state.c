@@ -255,13 +255,14 @@ void peer_refuse(struct apus_sec *s, struct peer *peer, const char *why)
 {
 	const struct apus_guid guid =
 		apus_guid_make(&peer->prefix, (struct apus_eid){EID_PARTICIPANT});
-	char text[APUS_SEC_WHY_BYTES], host[INET6_ADDRSTRLEN] = "";
+	char text[APUS_SEC_WHY_BYTES], host[INET6_ADDRSTRLEN] = "this host";
 
 	inet_ntop(peer->from.family, peer->from.ip + (peer->from.family == AF_INET ? 12 : 0), host,
 		  sizeof(host));
 	explain(text, "participant " APUS_GUID_FORMAT " at %s: %s", APUS_GUID_ARGS(guid), host,
 		why);
-	if (strcmp(text, peer->problem) == 0)
+	/* The cause is no news if only the address differs. */
+	if (peer->problem[0] && strcmp(strstr(text, ": "), strstr(peer->problem, ": ")) == 0)
 		return;
 	apus_counter_add(&s->refused_peers, !peer->problem[0] && !peer->identity);
 	explain(peer->problem, "%s", text);

@@ -655,6 +655,8 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 	};
 	if (writer->is_builtin && reader->participant->is_known_server)
 		out->metatraffic = reader->participant->from;
+	if (apus_ctl_is_channel(&out->metatraffic)) /* only the control worker can send there */
+		out->metatraffic = (struct apus_dp_addr){0};
 	out->is_off_link = (reader->is_local || reader->participant->same_host) &&
 			   !apus_ctl_graph_policy(p->graph)->loopback_only;
 	out->never_blocks = never_blocks(writer, reader);

@@ -9,6 +9,7 @@
 #include "control/participant/builtin/rendezvous.h"
 #include "control/participant/builtin/security.h"
 #include "control/participant/builtin/builtin.h"
+#include "control/participant/shm/channel.h"
 #include "control/participant/shm/shm.h"
 #include "dataplane/writer/internal.h"
 
@@ -162,7 +163,7 @@ static void on_spdp(void *user, const struct apus_dp_sink_sample *s, struct apus
 			APUS_GUID_ARGS(s->writer));
 	heard.seq = s->seq;
 	heard.stamp = s->source;
-	heard.from = *s->from;
+	heard.from = apus_ctl_channel_source(p, &source, s->from);
 	heard.is_unicast = s->is_unicast;
 	heard.is_server = p->config.server_count &&
 			  apus_wire_participant_is_server(s->payload, s->payload_bytes);

@@ -4,6 +4,7 @@
 #include "control/participant/builtin/rendezvous.h"
 #include "control/participant/builtin/security.h"
 #include "control/participant/builtin/security_rights.h"
+#include "control/participant/shm/channel.h"
 #include "control/participant/shm/shm.h"
 
 #include "base/error.h"
@@ -81,6 +82,9 @@ static bool locate(void *user, const uint8_t *payload, size_t bytes,
 	if (apus_wire_participant_decode(payload, bytes, &r) != APUS_WIRE_ACCEPT ||
 	    !apus_ctl_domain_includes(p, &r))
 		return false;
+	*to_out = apus_ctl_channel_source(p, &r.prefix, from);
+	if (apus_ctl_is_channel(to_out))
+		return true;
 	*to_out = (struct apus_dp_addr){0};
 	/* The source is the one address that is known to work, also through NAT. */
 	for (uint32_t i = 0, n = apus_ctl_locators_candidates(policy, &side, &r, addrs); i < n; i++)
@@ -126,7 +130,7 @@ static bool admit(void *user, const struct apus_prefix *prefix, const uint8_t *p
 	struct apus_participant *p = user;
 	const struct apus_ctl_heard heard = {
 		.source = *prefix,
-		.from = *from,
+		.from = apus_ctl_channel_source(p, prefix, from),
 		.bytes = HANDSHAKE_CREDIT_BYTES,
 		.stamp = APUS_WALL_NONE,
 		.is_server = apus_wire_participant_is_server(payload, bytes)};
@@ -293,7 +297,7 @@ void apus_ctl_security_attach(struct apus_participant *p)
 					.p = p,
 					.lane = i,
 					.protect = p->builtin->security_ops->seal,
-					.output = {send_sealed, real, w->out.pack_bytes}};
+					.output = {send_sealed, w->out.queue, w->out.pack_bytes}};
 		/* Payloads pass through the plug-in, so the device does not read slots. */
 		real->attached_max = 0;
 		w->out.pack_bytes -= p->builtin->seal_message_bytes;

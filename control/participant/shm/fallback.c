@@ -35,12 +35,33 @@ static void warn(const struct apus_participant *p, const struct apus_ctl_match *
 		apus_ctl_shm_remedy(why));
 }
 
+/* Discovery works through the host channel, which carries no samples. */
+static void warn_if_cut_off(const struct apus_participant *p, const struct apus_ctl_match *match,
+			    int why)
+{
+	const struct apus_ctl_endpoint *writer =
+		apus_ctl_graph_endpoint_at(p->graph, match->writer);
+	const struct apus_ctl_endpoint *remote =
+		writer->is_local ? apus_ctl_graph_endpoint_at(p->graph, match->reader) : writer;
+
+	if (apus_ctl_is_channel(&remote->participant->proof) &&
+	    !apus_ctl_locators_same_host(apus_ctl_graph_policy(p->graph),
+					 &apus_ctl_endpoint_path(remote)->unicast))
+		apus_warn(
+			"topic \"%s\" may get no samples to or from " APUS_GUID_FORMAT
+			": the network has not reached that participant, and shared memory is not used: %s",
+			apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(remote->guid),
+			apus_shm_reason_text(why));
+}
+
 void apus_ctl_shm_count_fallback(struct apus_participant *p, const struct apus_ctl_match *match,
 				 int why)
 {
 	struct apus_counter *by_reason = counter_of(&p->shm_status->counters, why);
 	struct apus_ctl_shm_unanswered *u = &p->shm->unanswered;
 
+	if (match && why != APUS_SHM_GONE && why != APUS_SHM_UNREACHABLE)
+		warn_if_cut_off(p, match, why);
 	if (!by_reason)
 		return;
 	apus_counter_add(&p->shm_status->counters.fallbacks, 1);

@@ -204,6 +204,7 @@ struct apus_ctl_shm {
 	struct apus_ctl_shm_match *matches; /* by the graph's match slot */
 	uint32_t match_capacity;
 	struct apus_shm_place place;
+	struct apus_ctl_channel *channel; /* channel.h; NULL: there is none */
 };
 
 /* ---- shm/link.c ----------------------------------------------------------------------------- */
@@ -222,6 +223,9 @@ void apus_ctl_shm_say_of(struct apus_participant *p, const struct apus_ctl_shm_r
  *  listen … */
 struct apus_ctl_shm_peer *apus_ctl_shm_peer_of(struct apus_participant *p,
 					       const struct apus_prefix *prefix, int *why_out);
+/** True if a new descriptor is in the last quarter of the limit, which an application keeps unless it has
+ *  asked for shared memory. */
+bool apus_ctl_shm_is_short_of_descriptors(const struct apus_participant *p, int fd);
 /** The newest link to a participant, or NULL. */
 struct apus_ctl_shm_peer *apus_ctl_shm_find_peer(const struct apus_ctl_shm *s,
 						 const struct apus_prefix *prefix);

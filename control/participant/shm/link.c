@@ -276,13 +276,13 @@ int apus_ctl_domain_shm_why(const struct apus_participant *p, const struct apus_
 	return compare(&writer->participant->record.shm, &reader->participant->record.shm);
 }
 
-/* An application that has not asked for shared memory keeps the last quarter of its descriptors.
- * `fd` is new, so all lower numbers are in use. */
-static bool is_short_of_descriptors(int fd)
+/* `fd` is new, so all lower numbers are in use. */
+bool apus_ctl_shm_is_short_of_descriptors(const struct apus_participant *p, int fd)
 {
 	struct rlimit limit;
 
-	return getrlimit(RLIMIT_NOFILE, &limit) == 0 && (rlim_t)fd >= limit.rlim_cur / 4 * 3;
+	return p->config.shm == APUS_CTL_SHM_AUTO && getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
+	       (rlim_t)fd >= limit.rlim_cur / 4 * 3;
 }
 
 /* Connects to who listens under a name. Returns a descriptor, or -1 and why there is none. What is announced decides where
@@ -296,7 +296,7 @@ static int meet(struct apus_participant *p, const struct apus_prefix *prefix, co
 	if (*why_out == APUS_SHM_HOST || *why_out == APUS_SHM_VERSION)
 		return -1;
 	fd = apus_shm_connect(p->shm->directory, name);
-	if (fd >= 0 && p->config.shm == APUS_CTL_SHM_AUTO && is_short_of_descriptors(fd)) {
+	if (fd >= 0 && apus_ctl_shm_is_short_of_descriptors(p, fd)) {
 		close(fd);
 		*why_out = APUS_SHM_MEMORY;
 		return -1;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'bitmap.c',
+  'channel.c',
   'doorbell.c',
   'fallback.c',
   'host.c',

@@ -341,6 +341,12 @@ static void one_user_has_shared_memory(void **state)
 	assert_int_equal(route_with("shm.group", ""), APUS_ROUTE_SHM);
 }
 
+static void one_host_needs_no_network(void **state)
+{
+	(void)state;
+	assert_int_equal(route_with("multicast", "off"), APUS_ROUTE_SHM);
+}
+
 static void a_group_of_users_has_none(void **state)
 {
 	(void)state;
@@ -479,6 +485,7 @@ int main(void)
 		TEST(a_plain_assertion_keeps_no_writer_alive),
 		TEST(both_sides_check_a_change_of_partition),
 		TEST(one_user_has_shared_memory),
+		TEST(one_host_needs_no_network),
 		TEST(a_log_has_only_the_samples_of_its_match),
 		TEST(a_group_of_users_has_none),
 	};
