@@ -195,7 +195,8 @@ void apus_ctl_discovery_set_peers(struct apus_ctl_discovery *d, struct apus_dp_a
 static bool hears_multicast(const struct apus_ctl_discovery *d,
 			    const struct apus_ctl_participant *p)
 {
-	return d->config.multicast.family && p->record.metatraffic_multicast.count;
+	return d->config.multicast.family && p->record.metatraffic_multicast.count &&
+	       !apus_ctl_is_channel(&p->metatraffic);
 }
 
 /* A multicast announcement answers newcomers only. A peer that still needs an answer after a whole
@@ -708,6 +709,8 @@ void apus_ctl_discovery_on_evidence(struct apus_ctl_discovery *d, const struct a
 	peer->answer_due.ns = 0;
 	if (proved && !peer->proved) {
 		peer->proved = true;
+		if (!p->proof.family)
+			apus_ctl_discovery_end_predecessors(d, p, now);
 		apus_ctl_discovery_on_validated(d, p, now);
 		apus_ctl_graph_prove(d->graph, p);
 		if (apus_ctl_discovery_server_of(d, p))

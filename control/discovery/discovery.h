@@ -33,6 +33,7 @@
  *
  * A participant that starts again under the same prefix is somebody new: its announcements carry the same
  * sequence number, or a smaller one, with another source timestamp. What the old one had ends at once.
+ * So does a participant whose socket a newcomer has taken over, once the newcomer has answered there.
  *
  * Thread rule: calls are serialised by control's lock.
  */

@@ -238,6 +238,11 @@ bool apus_ctl_discovery_has_departed(const struct apus_ctl_discovery *d,
 /** Removes a participant that is known. A server that goes is sought again; what it told stays. */
 void apus_ctl_discovery_forget(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p);
 
+/** A new participant has answered at its address. Removes those that had its socket before: they are dead. */
+void apus_ctl_discovery_end_predecessors(struct apus_ctl_discovery *d,
+					 const struct apus_ctl_participant *p,
+					 struct apus_mono now);
+
 /** Keeps what is said of a participant: by itself, or by a server. *p_inout: what is known of it, NULL if nothing is;
  *  then what is known now. Returns as apus_ctl_graph_add_participant_as(). */
 int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,

@@ -93,6 +93,70 @@ bool apus_ctl_discovery_has_departed(const struct apus_ctl_discovery *d,
 	return false;
 }
 
+static bool is_announced(const struct apus_ctl_participant *p, const struct apus_dp_addr *addr)
+{
+	const struct apus_wire_locators *list = &p->record.metatraffic_unicast;
+	const struct apus_locator locator = apus_dp_addr_to_locator(addr);
+
+	for (uint32_t i = 0; i < list->count; i++)
+		if (memcmp(&list->at[i], &locator, sizeof(locator)) == 0)
+			return true;
+	return false;
+}
+
+/* An equal address is not enough, because addresses move between hosts. Nor are equal announcements,
+ * because hosts behind two NATs can have the same address. */
+static bool has_same_socket(const struct apus_ctl_participant *old,
+			    const struct apus_ctl_participant *p)
+{
+	const struct apus_wire_locators *was = &old->record.metatraffic_unicast;
+	const struct apus_wire_locators *is = &p->record.metatraffic_unicast;
+
+	return was->count == is->count &&
+	       memcmp(was->at, is->at, is->count * sizeof(is->at[0])) == 0 &&
+	       (apus_dp_addr_equal(&old->proof, &p->metatraffic) ||
+		(is_announced(old, &old->proof) && is_announced(p, &p->metatraffic)));
+}
+
+/* RTPS lets participants share a socket. Interop: in Cyclone DDS 0.10.2 those of one process do, and
+ * their prefixes start with the same four bytes, unless DDS Security has rewritten them and set the
+ * first bit. Fast DDS 2.9.1 gives each participant a port, as Apus does. */
+static bool may_share_socket(const struct apus_ctl_participant *a,
+			     const struct apus_ctl_participant *b)
+{
+	if (a->record.vendor == APUS_WIRE_VENDOR_CYCLONE)
+		return memcmp(&a->record.prefix, &b->record.prefix, 4) == 0 ||
+		       (a->record.prefix.bytes[0] | b->record.prefix.bytes[0]) & 0x80;
+	return a->record.vendor != APUS_WIRE_VENDOR && a->record.vendor != APUS_WIRE_VENDOR_FASTDDS;
+}
+
+/* Under DDS Security every peer is authenticated, and the first six bytes of its prefix stand for the
+ * subject of its certificate (DDS Security 1.1 §9.3.3). */
+static bool may_succeed(const struct apus_ctl_discovery *d, const struct apus_ctl_participant *old,
+			const struct apus_ctl_participant *p)
+{
+	return !is_server(old) && !is_server(p) &&
+	       (!d->ops.authorise || memcmp(&old->record.prefix, &p->record.prefix, 6) == 0);
+}
+
+/* Only an earlier arrival can be a predecessor, whichever answer is read first. */
+void apus_ctl_discovery_end_predecessors(struct apus_ctl_discovery *d,
+					 const struct apus_ctl_participant *p, struct apus_mono now)
+{
+	struct apus_ctl_participant *old = apus_ctl_graph_next_participant(d->graph, NULL), *next;
+
+	for (; old != p; old = next) {
+		next = apus_ctl_graph_next_participant(d->graph, old);
+		if (old->local || !has_same_socket(old, p) || may_share_socket(old, p) ||
+		    !may_succeed(d, old, p))
+			continue;
+		old->died = true;
+		apus_counter_add(&d->counters.restarted, 1);
+		apus_ctl_discovery_note_departure(d, &old->record.prefix, now);
+		apus_ctl_discovery_forget(d, old);
+	}
+}
+
 int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 			    const struct apus_wire_participant_record *record,
 			    const struct apus_ctl_source *source,

@@ -13,6 +13,7 @@ import cases_dpdk  # noqa: F401
 import cases_fastdds_3  # noqa: F401
 import cases_feeds  # noqa: F401
 import cases_filter  # noqa: F401
+import cases_host  # noqa: F401
 import cases_hostile  # noqa: F401
 import cases_interleaved  # noqa: F401
 import cases_ipv6  # noqa: F401

@@ -5,7 +5,7 @@
  * Method: the state machine runs on invented time; its ops record what it asks for. A small network of
  * three instances with lost, repeated and shuffled messages must converge on one graph.
  */
-#include "control/discovery/discovery.h"
+#include "control/discovery/internal.h"
 #include "dataplane/core/heard.h"
 #include "tests/control/graph/graph_fixture.h"
 
@@ -861,6 +861,71 @@ static void a_restart_under_the_same_address_is_somebody_new(void **state)
 	close_world(&w);
 }
 
+/* A participant announces `host`:7412 from the address `source`, and perhaps answers there. */
+static void arrive_at(struct world *w, struct apus_prefix prefix, uint16_t vendor, uint8_t host,
+		      uint8_t source, bool answers)
+{
+	struct apus_wire_participant_record r = fixture_participant(1);
+	const struct apus_dp_addr from = apus_dp_addr_v4((uint8_t[]){10, 0, 0, source}, 7412);
+
+	r.prefix = prefix;
+	r.vendor = vendor;
+	r.features = APUS_WIRE_FEATURES;
+	r.metatraffic_unicast.at[0] = fixture_locator(10, 0, 0, host, 7412);
+	assert_int_equal(heard(w->d, &r, &prefix, &from, 400, at(0)), APUS_CTL_ADMITTED);
+	apus_ctl_graph_choose_address(w->graph, apus_ctl_graph_participant(w->graph, &prefix),
+				      &from);
+	apus_ctl_discovery_on_evidence(w->d, &prefix, 0, answers, at(0));
+}
+
+static int authorise_all(void *user, const struct apus_wire_endpoint_record *record,
+			 uint8_t *payload, size_t bytes, size_t room)
+{
+	(void)user, (void)record, (void)payload, (void)room;
+	return (int)bytes;
+}
+
+static void a_successor_ends_its_predecessor(void **state)
+{
+	enum { APUS = APUS_WIRE_VENDOR, CYCLONE = APUS_WIRE_VENDOR_CYCLONE };
+	/* The first has announced 10.0.0.5 from there. `differs` is a byte of the second's prefix. */
+	static const struct {
+		uint16_t vendor;
+		uint8_t host, source, differs;
+		bool answers, is_secured, ends;
+	} rows[] = {
+		{APUS, 5, 5, 2, true, false, true},
+		{APUS, 5, 5, 2, false, false, false}, /* anybody can announce that address */
+		{APUS, 6, 6, 2, true, false, false},
+		{APUS, 5, 9, 2, true, false, false}, /* another host, behind a NAT */
+		{APUS, 7, 5, 2, true, false,
+		 false}, /* another host that has taken an address over */
+		{APUS_WIRE_VENDOR_FASTDDS, 5, 5, 7, true, false, true},
+		{CYCLONE, 5, 5, 7, true, false, false}, /* the same process */
+		{CYCLONE, 5, 5, 2, true, false, true},
+		{0x0103, 5, 5, 2, true, false, false},
+		{APUS, 5, 5, 7, true, true, true},
+		{APUS, 5, 5, 2, true, true, false}, /* another identity */
+	};
+	static struct world w;
+
+	(void)state;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++) {
+		struct apus_prefix second = fixture_prefix(1);
+
+		open_world(&w, false);
+		w.graph->config.await_proof = true;
+		w.d->ops.authorise = rows[i].is_secured ? authorise_all : NULL;
+		second.bytes[rows[i].differs]++;
+		arrive_at(&w, fixture_prefix(1), rows[i].vendor, 5, 5, true);
+		arrive_at(&w, second, rows[i].vendor, rows[i].host, rows[i].source,
+			  rows[i].answers);
+		if (knows(&w, 1) == rows[i].ends || !apus_ctl_graph_participant(w.graph, &second))
+			fail_msg("row %zu", i);
+		close_world(&w);
+	}
+}
+
 /* ---- room --------------------------------------------------------------------------------------- */
 
 /* Writer `key` of participant 1, heard under a number. */
@@ -1056,6 +1121,7 @@ int main(void)
 		cmocka_unit_test(workers_note_whom_they_hear),
 		cmocka_unit_test(the_next_turn_is_not_after_the_first_lease),
 		cmocka_unit_test(a_restart_under_the_same_address_is_somebody_new),
+		cmocka_unit_test(a_successor_ends_its_predecessor),
 		cmocka_unit_test(our_endpoints_are_written_changed_and_ended),
 		cmocka_unit_test(what_found_no_room_is_asked_for_once_there_is),
 		cmocka_unit_test(lossy_shuffled_messages_converge_on_one_graph),

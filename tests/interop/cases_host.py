@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Programs of one host meet whatever their network, and a restarted reader does not wait for its dead self."""
+
+import functools
+import time
+
+import cases_dpdk
+from cases_shm import RELIABLE, await_taken, taken, write
+from lib.network import Network
+from lib.runner import case, equal, expect
+from lib.world import World
+
+LAN = {"a": "10.77.0.3/24", "b": "10.77.0.2/24"}
+
+
+def with_shm(world, *settings):
+    return [word for setting in ("shm=auto", f"shm.directory={world.directory}/s", *settings)
+            for word in ("-s", setting)]
+
+
+def exchange(world, writer_settings=(), reader_settings=()):
+    """Two commands of host a exchange samples. A third shares their directory from another network namespace."""
+    stranger = world.apus("sub", "Square", "--json", *RELIABLE, *with_shm(world, "interfaces=lo"), host="b")
+    sub = world.apus("sub", "Square", "--json", *RELIABLE, *with_shm(world, *reader_settings))
+    pub = world.apus("pub", "Square", *RELIABLE, "--wait-matched", 1, *with_shm(world, *writer_settings), stdin=True)
+    write(pub, 1, 50)
+    await_taken(sub, 50, "samples")
+    time.sleep(0.5)
+    write(pub, 51, 60)
+    pub.close_input()
+    pub.wait(30)
+    await_taken(sub, 60, "samples")
+    equal(taken(sub), list(range(1, 61)), "samples")
+    equal(taken(stranger), [], "samples in the other namespace")
+    expect("warning" not in pub.errors + sub.errors, pub.errors + sub.errors)
+
+
+@case("host/firewall")
+def firewall():
+    with Network() as net:
+        net.link("va", LAN)
+        net.deafen("a", "va")
+        exchange(net)
+
+
+def beside_port(is_writer):
+    with Network() as net:
+        net.link("va", LAN)
+        port = cases_dpdk.settings("af_packet")
+        exchange(net, *((port, ()) if is_writer else ((), port)))
+
+
+case("host/dpdk-writer")(functools.partial(beside_port, True))
+case("host/dpdk-reader")(functools.partial(beside_port, False))
+
+
+def restarted_reader(impl, extra):
+    """Without the successor's word, the writer would wait for the lease, which outlasts the time-out."""
+    with World(two_hosts=True) as world:
+        pub = world.apus("pub", "Square", "--qos", "reliability=reliable,history=keep_all,max_blocking=600s",
+                         "-s", "history.samples=1024", "--rate", 2000, "--count", 1000000,
+                         '{"color":"RED","x":1,"y":2,"shapesize":30}')
+        first = world.sub(impl, "Square", count=0, timeout=120, extra=extra)
+        first.wait_sample()
+        first.process.kill()
+        world.sub(impl, "Square", count=2000, timeout=60, linger=0, extra=extra).finish(90)
+        pub.kill()
+
+
+case("host/restarted-reader/apus")(functools.partial(restarted_reader, "apus", ("-s", "lease=600s")))
+for _impl in ("cyclone", "fastdds"):
+    case("host/restarted-reader/" + _impl)(functools.partial(restarted_reader, _impl, ("--lease", "600")))
