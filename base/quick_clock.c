@@ -2,6 +2,9 @@
 /* Reading the system's clocks beside the processor's count; see quick_clock.h. */
 #include "base/quick_clock.h"
 
+#include <stdlib.h>
+#include <sys/param.h>
+
 #if defined(__x86_64__)
 #include <cpuid.h>
 #endif
@@ -17,6 +20,58 @@
 #define SPAN_NS       APUS_NS_PER_MS
 /* A count slower than 10 MHz is none. */
 #define SCALE_MAX (UINT64_C(100) << 32)
+
+/* The offset is measured by the quickest of so many readings. */
+#define OFFSET_READINGS 4
+/* Bounds of how far a reading may be from the offset and still confirm it. */
+#define TOLERANCE_NS_MIN APUS_NS_PER_US
+#define TOLERANCE_NS_MAX (10 * APUS_NS_PER_US)
+
+/* Wall time minus monotonic time. NTP and PTP slew both alike, so only a step changes it. All accesses
+ * are relaxed: each use checks the values against the clocks. */
+static _Atomic int64_t known_offset_ns, tolerance_ns;
+
+static APUS_COLD int64_t measure_offset(void)
+{
+	int64_t offset_ns = 0, least_ns = INT64_MAX;
+
+	for (int i = 0; i < OFFSET_READINGS; i++) {
+		const struct apus_mono before = apus_mono_now();
+		const struct apus_wall wall = apus_wall_now();
+		const int64_t took_ns = apus_mono_now().ns - before.ns;
+
+		if (took_ns < least_ns) {
+			least_ns = took_ns;
+			offset_ns = wall.ns - (before.ns + took_ns / 2);
+		}
+	}
+	/* Relaxed: see known_offset_ns. */
+	atomic_store_explicit(&tolerance_ns, MIN(TOLERANCE_NS_MIN + 2 * least_ns, TOLERANCE_NS_MAX),
+			      memory_order_relaxed);
+	return offset_ns;
+}
+
+static bool confirms(int64_t reading_ns, int64_t offset_ns)
+{
+	/* Relaxed: see known_offset_ns. */
+	return llabs(reading_ns - offset_ns) <
+	       atomic_load_explicit(&tolerance_ns, memory_order_relaxed);
+}
+
+struct apus_wall apus_both_now(struct apus_mono *mono_out)
+{
+	/* Relaxed, here and below: see known_offset_ns. */
+	int64_t offset_ns = atomic_load_explicit(&known_offset_ns, memory_order_relaxed),
+		measured_ns;
+
+	*mono_out = apus_mono_now();
+	if (APUS_UNLIKELY(!confirms(apus_wall_now().ns - mono_out->ns, offset_ns)) &&
+	    !confirms(measured_ns = measure_offset(), offset_ns)) {
+		offset_ns = measured_ns;
+		atomic_store_explicit(&known_offset_ns, offset_ns, memory_order_relaxed);
+	}
+	return (struct apus_wall){mono_out->ns + offset_ns};
+}
 
 bool apus_quick_clock_is_reliable(void)
 {
@@ -86,13 +141,11 @@ void apus_quick_clock_sync(struct apus_quick_clock *clock)
 		clock->is_reliable = apus_quick_clock_is_reliable();
 	}
 	if (!clock->is_reliable) {
-		clock->mono = apus_mono_now();
-		clock->wall = apus_wall_now();
+		clock->wall = apus_both_now(&clock->mono);
 		return;
 	}
 	before = APUS_QUICK_TICKS();
-	mono = apus_mono_now();
-	wall = apus_wall_now();
+	wall = apus_both_now(&mono);
 	/* Even the shortest reading can see a slow count step once. */
 	took = APUS_QUICK_TICKS() - before + 1;
 	if (took < clock->reading_ticks || clock->reading_ticks == 0)

@@ -49,6 +49,10 @@ struct apus_quick_clock {
 	bool is_asked, is_reliable; /* whether the count may be used at all */
 };
 
+/** Reads both system clocks as of one instant, also if the thread is interrupted between them. Their
+ *  difference is the same in every call until the wall clock is set. Any thread. */
+struct apus_wall apus_both_now(struct apus_mono *mono_out);
+
 /** Does the processor count at one speed, whatever it does? (x86: invariant TSC; aarch64: always) */
 bool apus_quick_clock_is_reliable(void);
 /** Reads the system's clocks. */

@@ -149,6 +149,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.lazy_memory = is_lazy(p, is_control),
 		.short_bursts = is_control,
 		.is_driven = !is_control && p->config.worker_mode == APUS_CTL_DRIVEN,
+		.has_real_time = !is_control,
 		.hear_own = !is_control && p->config.worker_count > 1,
 		.evidence = is_control ? apus_ctl_domain_evidence : NULL,
 		.may_send = is_control ? apus_ctl_domain_may_send : NULL,

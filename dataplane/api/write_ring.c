@@ -61,6 +61,7 @@ static int drain(struct apus_dp_write_ring *ring, struct apus_mono now)
 	bool is_blocked = ring->is_blocked;
 	int count = 0;
 
+	now = apus_dp_found_at(ring->owner->worker, now);
 	for (; head != tail && count < DRAIN_MAX; count++) {
 		const struct record *r = at(ring, head);
 		const struct apus_dp_write change = {.kind = r->kind,

@@ -93,6 +93,8 @@ struct apus_dp_worker_config {
 	/** The application polls it. The thread that does so can earn the bias of the lock. A worker's own
 	 *  thread would take that bias away all the time. */
 	bool is_driven;
+	/** Its callers pass the system's time. Tests that invent the time leave this unset. */
+	bool has_real_time;
 	/** Accept datagrams of our own participant: its other workers send them. */
 	bool hear_own;
 	/** Called, under the turn, once for a datagram that carried matched traffic; may be NULL. It tells
@@ -358,5 +360,15 @@ static inline struct apus_dp_writer *apus_dp_worker_writer(const struct apus_dp_
 
 /** Most datagrams taken from the queue at once. */
 #define APUS_DP_RX_BURST 64
+
+/** The time for samples that have just been found. A poll reads `now` before it looks, and its thread may
+ *  be interrupted in between, so a sample can be younger than `now`. */
+static inline struct apus_mono apus_dp_found_at(struct apus_dp_worker *worker, struct apus_mono now)
+{
+	const struct apus_mono read =
+		worker->config.has_real_time ? apus_quick_mono(&worker->clock) : now;
+
+	return apus_mono_before(now, read) ? read : now;
+}
 
 #endif

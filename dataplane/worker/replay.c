@@ -127,6 +127,8 @@ static size_t fetch(struct apus_dp_worker *w, enum apus_dp_route route, size_t m
 	q->is_fetching = false;
 	n = apus_dp_queue_rx(q, w->rx_burst ? w->rx_burst : APUS_DP_RX_BURST, rx);
 	q->wanted_route = APUS_DP_ANY_ROUTE;
+	if (n > 0)
+		now = apus_dp_found_at(w, now);
 	for (int i = 0; i < n; i++) {
 		const struct apus_dp_rx *one = apus_dp_worker_unseal(w, &rx[i]);
 
@@ -165,10 +167,12 @@ int apus_dp_replay(struct apus_dp_worker *worker, int most, struct apus_mono now
 
 	for (int reads = 0; worker->spool.count && count < most && reads < most &&
 			    apus_counter_get(submessages) < end;)
-		if (pop_next(worker, true, now))
+		if (pop_next(worker, true, now)) {
 			count++;
-		else
+		} else {
 			reads += read_other_route(worker, now) ? 1 : most;
+			now = apus_dp_found_at(worker, now);
+		}
 	if (!worker->spool.count)
 		worker->spool.overtaken_bytes = 0;
 	keep_awake(&worker->spool.timer, now);

@@ -41,6 +41,8 @@ test('api-local-filters', executable('test_local_filters', 'test_local_filters.c
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
 test('api-clock', executable('test_clock', 'test_clock.c', dependencies: [apus_internal_dep, cmocka],
   link_args: '-Wl,--wrap=clock_gettime'), suite: 'unit', timeout: 120)
+test('api-interrupted', executable('test_interrupted', 'test_interrupted.c',
+  dependencies: [apus_internal_dep, cmocka], link_args: '-Wl,--wrap=clock_gettime'), suite: 'unit', timeout: 240)
 test('api-stats-file', executable('test_stats_file', 'test_stats_file.c',
   dependencies: [apus_internal_dep, cmocka], link_args: '-Wl,--wrap=posix_fallocate64'), suite: 'unit', timeout: 120)
 test('api-waitset-limits', executable('test_waitset_limits', 'test_waitset_limits.c',

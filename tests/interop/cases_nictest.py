@@ -245,6 +245,8 @@ def split(transport, clock, size, is_behind):
             parts = [result[name + "_ns"] for name in ("sender", "wire", "receiver")]
             expect(all(part["max"] > 0 for part in parts), str(result))
             expect(sum(part["min"] for part in parts) <= result["uncorrected_ns"]["max"], str(result))
+            if clock == "poll":
+                both[ours].wait_error("its reception time is that of the poll")
             stamps = result["clocks"]["reception"]
             equal((max(stamps, key=stamps.get), stamps["nic"], result["clocks"]["one_host"]),
                   (clock if ours == "sub" else "kernel", 0, True), "clocks")

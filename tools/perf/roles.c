@@ -224,7 +224,7 @@ static void measure(struct perf *p, const struct apus_sample *s, int64_t now_ns,
 	histogram_add(&p->uncorrected, (uint64_t)latency_ns);
 	histogram_add(&p->corrected, (uint64_t)latency_ns + (uint64_t)late_ns);
 	if (p->split)
-		split_measure(p->split, s, now_ns, now_wall_ns);
+		split_measure(p->split, s, now_ns);
 }
 
 /* Takes what is there, and measures the samples written from `since_wall_ns` on. Returns how many

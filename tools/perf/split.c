@@ -101,8 +101,7 @@ static void complete(struct split *s, const struct apus_guid *writer, const stru
 	*a = (struct split_arrival){0};
 }
 
-void split_measure(struct split *split, const struct apus_sample *sample, int64_t taken_ns,
-		   int64_t taken_wall_ns)
+void split_measure(struct split *split, const struct apus_sample *sample, int64_t taken_ns)
 {
 	const struct apus_sample_info *info = &sample->info;
 	struct follow_up f;
@@ -112,9 +111,8 @@ void split_measure(struct split *split, const struct apus_sample *sample, int64_
 		return;
 	memcpy(&f, (const uint8_t *)sample->payload + DATA_AT, sizeof(f));
 	complete(split, &info->writer, &f);
-	split->arrivals[(uint64_t)info->seq % SPLIT_WINDOW] =
-		(struct split_arrival){info->writer, info->seq, info->source_time_ns,
-				       taken_wall_ns - (taken_ns - info->reception_time_ns)};
+	split->arrivals[(uint64_t)info->seq % SPLIT_WINDOW] = (struct split_arrival){
+		info->writer, info->seq, info->source_time_ns, apus_reception_wall_time(info)};
 }
 
 struct stamps {

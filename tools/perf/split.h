@@ -46,9 +46,8 @@ struct split {
 struct split *split_create(struct apus_participant *participant, struct apus_writer *writer);
 /** Fills the first SPLIT_BYTES of the next sample's data. */
 void split_describe(struct split *split, uint8_t *data_out);
-/** Measures a sample that was taken at `taken_ns`, on the monotonic clock, and `taken_wall_ns`. */
-void split_measure(struct split *split, const struct apus_sample *sample, int64_t taken_ns,
-		   int64_t taken_wall_ns);
+/** Measures a sample that was taken at `taken_ns`, on the monotonic clock. */
+void split_measure(struct split *split, const struct apus_sample *sample, int64_t taken_ns);
 /** Says which clocks were used: as lines, or as a member of a JSON object. */
 void split_print_clocks(const struct split *split, struct apus_participant *participant, bool json);
 

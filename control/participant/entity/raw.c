@@ -174,8 +174,11 @@ static void deliver(void *user, const struct apus_dp_sink_sample *s, struct apus
 	if (has_data && r->filter && !passes_filter(r, &shown.sample))
 		return;
 	if (received.ns != r->received.ns) {
+		struct apus_mono now;
+		const struct apus_wall wall = apus_both_now(&now);
+
 		r->received = received;
-		r->received_wall_ns = received.ns + (apus_wall_now().ns - apus_mono_now().ns);
+		r->received_wall_ns = wall.ns - (now.ns - received.ns);
 	}
 	shown.sample.reception_time_ns = r->received_wall_ns;
 	APUS_UNCANCELLED(r->handler.on_sample(r->handler.user, &shown.sample));

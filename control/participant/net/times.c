@@ -4,6 +4,7 @@
 
 #include "base/shared/cancel.h"
 #include "base/error.h"
+#include "base/log.h"
 #include "control/participant/core/participant.h"
 #include "wire/rtps/batch.h"
 
@@ -11,10 +12,15 @@
 
 #include <stdlib.h>
 
+/* Linux begins to stamp packets a moment after the first socket has asked for it. */
+#define KERNEL_START_NS (200 * APUS_NS_PER_MS)
+
 struct times {
 	struct apus_dp_queue_ops ops; /* first: the queue points here */
 	const struct apus_dp_queue_ops *below;
+	struct apus_mono stamps_from; /* datagrams may lack their time until then */
 	/* The worker lock guards the rest. */
+	bool has_warned;
 	void (*on_transmit)(const struct apus_transmission *, void *user);
 	void *user;
 	const uint8_t *place; /* of the datagram that is being built */
@@ -27,12 +33,31 @@ static struct times *times_of(const struct apus_dp_queue *q)
 	return (struct times *)q->ops;
 }
 
+static APUS_COLD void warn_of_poll_time(const struct apus_dp_queue *q)
+{
+	struct times *t = times_of(q);
+
+	if (apus_mono_before(apus_mono_now(), t->stamps_from))
+		return;
+	t->has_warned = true;
+	apus_warn(
+		"rx.timestamps: a datagram has no timestamp, so its reception time is that of the poll; %s",
+		q->kind == APUS_DP_QUEUE_DPDK
+			? "a port needs AF_XDP with XDP metadata, or rx.timestamps = nic and a PCI device that stamps"
+		: q->kind == APUS_DP_QUEUE_WORKER
+			? "the I/O daemon needs the setting too, and a transport that stamps"
+			: "the kernel refuses SO_TIMESTAMPING, or the wall clock was set");
+}
+
 static int counted_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
 {
 	const int n = times_of(q)->below->rx(q, max, out);
 
-	for (int i = 0; i < n; i++)
+	for (int i = 0; i < n; i++) {
 		apus_counter_add(&q->counters.rx_time[out[i].clock], 1);
+		if (out[i].clock == APUS_DP_TIMESTAMPS_OFF && !times_of(q)->has_warned)
+			warn_of_poll_time(q);
+	}
 	return n;
 }
 
@@ -138,6 +163,8 @@ int apus_ctl_times_attach(struct apus_dp_queue *queue)
 	t = calloc(1, sizeof(*t));
 	if (!t)
 		return APUS_ENOMEM;
+	if (queue->kind != APUS_DP_QUEUE_DPDK)
+		t->stamps_from = apus_mono_add(apus_mono_now(), KERNEL_START_NS);
 	t->below = queue->ops;
 	t->ops = *queue->ops;
 	t->ops.rx = counted_rx;

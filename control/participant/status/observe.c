@@ -97,8 +97,8 @@ void apus_graph_watch_destroy(struct apus_graph_watch *w)
 
 int64_t apus_reception_wall_time(const struct apus_sample_info *info)
 {
-	/* In this order, a pause between the two readings cannot make the result too early. */
-	const int64_t age_ns = apus_mono_now().ns - info->reception_time_ns;
+	struct apus_mono now;
+	const struct apus_wall wall = apus_both_now(&now);
 
-	return apus_wall_now().ns - age_ns;
+	return wall.ns - (now.ns - info->reception_time_ns);
 }

@@ -2,7 +2,7 @@
 /* Reception times from the kernel or the NIC; see timestamps.h. */
 #include "dataplane/io/udp/timestamps.h"
 
-#include "base/clock.h"
+#include "base/quick_clock.h"
 
 #include <linux/net_tstamp.h>
 #include <string.h>
@@ -49,6 +49,7 @@ void apus_dp_udp_timestamp(const struct msghdr *message, struct apus_dp_rx *rx)
 	rx->clock = APUS_DP_TIMESTAMPS_OFF;
 	for (struct cmsghdr *c = CMSG_FIRSTHDR(m); c; c = CMSG_NXTHDR(m, c)) {
 		struct timespec times[3];
+		struct apus_mono now;
 		int64_t wall_ns, age_ns;
 
 		if (c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_TIMESTAMPING ||
@@ -56,10 +57,10 @@ void apus_dp_udp_timestamp(const struct msghdr *message, struct apus_dp_rx *rx)
 			continue;
 		memcpy(times, CMSG_DATA(c), sizeof(times));
 		wall_ns = prefer_nic(ns_of(times[0]), ns_of(times[2]));
-		age_ns = apus_wall_now().ns - wall_ns;
+		age_ns = apus_both_now(&now).ns - wall_ns;
 		if (age_ns < 0 || age_ns >= AGE_MAX_NS)
 			return;
-		rx->received_ns = apus_mono_now().ns - age_ns;
+		rx->received_ns = now.ns - age_ns;
 		rx->clock = wall_ns == ns_of(times[0]) ? APUS_DP_TIMESTAMPS_KERNEL
 						       : APUS_DP_TIMESTAMPS_NIC;
 	}

@@ -194,7 +194,7 @@ static bool admit(struct apus_dp_reader_state *s, uint32_t flags, struct apus_dp
 }
 
 /* Receives the reader's next record. Returns false if there is none, or if the reader cannot go on. */
-static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s,
+static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s, uint64_t until,
 					 struct apus_dp_reception *reception)
 {
 	struct apus_dp_shm_in *end = s->shm;
@@ -206,6 +206,8 @@ static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s,
 
 	if (!copy_record(s, cell))
 		return false;
+	if (APUS_UNLIKELY(end->log.next.position >= until)) /* behind records that were skipped */
+		reception->now = apus_dp_found_at(s->reader->worker, reception->now);
 	is_in_slot = cell[APUS_SHM_DESC + 1] & APUS_DP_SHM_IN_SLOT;
 	ticket = (uint32_t)cell[APUS_SHM_DESC + 1] >> APUS_DP_SHM_TICKET_SHIFT;
 	is_pinned = is_in_slot && !s->reliable && ticket < end->ticket_max;
@@ -263,7 +265,7 @@ int apus_dp_shm_drain_to(struct apus_dp_shm_in *end, uint64_t until, uint32_t ma
 		if (length > 1 && r->plan.may_gather)
 			count = receive_run(s, until, MIN(max - passed, length), &reception);
 		if (count == 0 && !end->is_stalled)
-			count = receive_record(s, &reception);
+			count = receive_record(s, until, &reception);
 		passed += count;
 		if (count == 0 || end->is_stalled)
 			break;
@@ -276,6 +278,9 @@ int apus_dp_shm_drain_to(struct apus_dp_shm_in *end, uint64_t until, uint32_t ma
 
 int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now)
 {
+	const uint64_t until = apus_dp_log_survey(s->shm);
+
 	apus_invariant(!s->shm->is_stalled);
-	return apus_dp_shm_drain_to(s->shm, apus_dp_log_survey(s->shm), RUN, UINT32_MAX, now);
+	return apus_dp_shm_drain_to(s->shm, until, RUN, UINT32_MAX,
+				    apus_dp_found_at(s->reader->worker, now));
 }

@@ -122,16 +122,18 @@ APUS_ALWAYS_INLINE struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_rea
 			continue;
 		apus_dp_log_prefetch_next(end);
 		until = apus_dp_log_survey(end);
-		if (!now.ns)
-			now = apus_quick_mono(&r->worker->clock);
+		now = apus_quick_mono(&r->worker->clock); /* no record before `until` is younger */
 		if (!take) {
 			apus_dp_shm_drain_to(end, until, APUS_WIRE_RUN_MAX, UINT32_MAX, now);
 			continue;
 		}
 		if (take->max >= APUS_WIRE_RUN_MAX) {
 			now = slip(r->worker, end, now);
-			if (end->slip.period_ns)
-				until = MAX(until, end->log.next.position + APUS_DP_SLIP_RECORDS);
+			if (end->slip.period_ns &&
+			    until < end->log.next.position + APUS_DP_SLIP_RECORDS) {
+				until = end->log.next.position + APUS_DP_SLIP_RECORDS;
+				now = apus_quick_mono(&r->worker->clock);
+			}
 		}
 		r->logs.tried_at = now;
 		if (receive(r, end, until, take, now)) {
