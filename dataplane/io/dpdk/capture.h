@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The capture of a port's frames (dpdk.capture). The holder of a pair's claim copies each frame, as a
- * pcapng block, into a ring of that pair. A thread moves the blocks to the file. So the data path
- * never waits for the disk: a frame that finds the ring full is left out of the capture, and counted.
+ * The capture of a port's frames (dpdk.capture). The holder of a pair's claim copies each frame, with its
+ * time, into a ring of that pair. A thread merges the rings of all ports that share a file by those times.
+ * So the data path never waits for the disk or for another pair. A frame that finds the ring full is left
+ * out of the capture, and the file says so.
+ *
+ * A thread may be interrupted between reading the clock and committing its frames. Its ring is *busy*
+ * meanwhile, and later frames of the other rings wait.
  */
 #ifndef APUS_DPDK_CAPTURE_H
 #define APUS_DPDK_CAPTURE_H
@@ -22,7 +26,7 @@ void apus_dpdk_capture_flush(struct apus_dp_port *port);
 APUS_COLD void apus_dpdk_capture_copy(const struct apus_dpdk_pair *pair,
 				      struct rte_mbuf *const *frames, uint32_t count,
 				      bool is_outbound);
-/** Keeps the first `count` of the frames that were copied last. */
+/** Follows each copy, and keeps the first `count` of its frames. */
 APUS_COLD void apus_dpdk_capture_commit(struct apus_dpdk_pair *pair, uint32_t count);
 
 #endif

@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <rte_dev.h>
+#include <rte_devargs.h>
 #include <rte_errno.h>
 #include <rte_ethdev.h>
 #include <rte_flow.h>
@@ -348,8 +349,10 @@ static int tune_af_packet(const struct apus_dpdk_settings *s, struct apus_dpdk_d
 	size_t used = strlen(arguments);
 	uint32_t frame;
 
-	if (!apus_dpdk_number(arguments, "blocksz=", 0) &&
-	    !apus_dpdk_number(arguments, "framesz=", 0))
+	if (d->is_borrowed)
+		d->wanted_descriptors = 0;
+	else if (!apus_dpdk_number(arguments, "blocksz=", 0) &&
+		 !apus_dpdk_number(arguments, "framesz=", 0))
 		add_af_packet_ring(s, d, arguments + used, bytes - used);
 	used = strlen(arguments);
 	if (d->wanted_descriptors)
@@ -399,7 +402,15 @@ static int tune(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 	snprintf(arguments, bytes, "%s", s->arguments);
 	if (*queues)
 		apus_dpdk_argument(s->arguments, queues, given, sizeof(given));
-	if (given[0]) {
+	if (d->is_borrowed && *queues &&
+	    apus_dpdk_number(s->arguments, queues, 1) != s->queue_count) {
+		snprintf(
+			why.text, why.bytes,
+			"dpdk.queues: the application has probed %s with %s%u; set the same number",
+			d->name, queues, apus_dpdk_number(s->arguments, queues, 1));
+		return APUS_EINVAL;
+	}
+	if (given[0] && !d->is_borrowed) {
 		snprintf(why.text, why.bytes,
 			 "dpdk.port: %s is not set here: dpdk.queues says how many", queues);
 		return APUS_EINVAL;
@@ -440,6 +451,20 @@ static bool find_port(const char *device, uint16_t *id_out)
 	return false;
 }
 
+/* A virtual device that exists is the application's, and has the arguments that it was probed with. */
+static void borrow_if_probed(struct apus_dpdk_settings *s, struct apus_dpdk_device *d)
+{
+	const struct rte_devargs *probed;
+	struct rte_eth_dev_info info;
+
+	if (s->is_pci || !find_port(s->device, &d->id) || rte_eth_dev_info_get(d->id, &info) != 0)
+		return;
+	d->is_borrowed = true;
+	probed = rte_dev_devargs(info.device);
+	if (probed && probed->args && *probed->args && !s->is_af_xdp)
+		snprintf(s->arguments, sizeof(s->arguments), "%s", probed->args);
+}
+
 /* An owned port is left out of RTE_ETH_FOREACH_DEV(), so the application passes over ours. */
 static int claim(struct apus_dpdk_device *d, struct reason why)
 {
@@ -468,8 +493,6 @@ static int plug(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d, 
 	if (rc != 0)
 		return rc;
 	if (find_port(s->device, &d->id)) {
-		if (!s->is_pci)
-			return fail(why, "exists already", EEXIST);
 		d->is_borrowed = !apus_dpdk_eal_take_probed(s->device);
 		return 0;
 	}
@@ -523,7 +546,7 @@ static int plug_kind(const struct apus_dpdk_settings *s, struct apus_dpdk_device
 	struct plugging p = {s, d, why, APUS_EIO};
 
 	d->reassembles = d->is_af_packet;
-	if (!d->is_af_packet || s->queue_count > 1)
+	if (!d->is_af_packet || s->queue_count > 1 || d->is_borrowed)
 		return plug(s, d, why);
 	if (!apus_dpdk_without_fanout(plug_without_fanout, &p))
 		snprintf(why.text, why.bytes, "no thread to open %s on", s->device);
@@ -711,6 +734,7 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 			  const struct apus_dpdk_fds *before, char *why, size_t why_bytes,
 			  struct apus_dpdk_device *d)
 {
+	struct apus_dpdk_settings actual = *s;
 	int rc;
 
 	*d = (struct apus_dpdk_device){
@@ -735,7 +759,9 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 		return APUS_EINVAL;
 	}
 	strcpy(d->name, s->device);
-	rc = open_patiently(s, d, frame_count, before, (struct reason){why, why_bytes, s->device});
+	borrow_if_probed(&actual, d);
+	rc = open_patiently(&actual, d, frame_count, before,
+			    (struct reason){why, why_bytes, s->device});
 	if (rc != 0)
 		apus_dpdk_device_close(d);
 	else if (d->is_pci)
@@ -751,6 +777,7 @@ int apus_dpdk_device_replug(const struct apus_dpdk_settings *s, struct apus_dpdk
 	int rc;
 
 	same.mtu_bytes = d->mtu_bytes;
+	borrow_if_probed(&same, d);
 	rc = open_patiently(&same, d, 0, &before, (struct reason){why, why_bytes, d->name});
 	apus_dpdk_fds_free(&before);
 	return rc;

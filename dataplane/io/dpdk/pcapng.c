@@ -8,13 +8,28 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define BUFFER_BYTES ((size_t)256 << 10)
+/* Kept free for the block that says why the file ends. */
+#define LAST_BLOCK_BYTES 96
+#define LAST_COMMENT     "dpdk.capture_bytes reached: later frames are missing"
+
+enum block_type { INTERFACE = 1, STATISTICS = 5, FRAME = 6, SECTION = 0x0a0d0d0a };
+enum option_code {
+	COMMENT = 1,
+	IF_NAME = 2,
+	IF_TSRESOL = 9,
+	EPB_FLAGS = 2,
+	EPB_DROPCOUNT = 4,
+	ISB_IFDROP = 5
+};
 
 struct apus_dpdk_pcapng {
 	struct apus_dpdk_pcapng *next;
@@ -22,25 +37,16 @@ struct apus_dpdk_pcapng {
 	char path[256]; /* for messages */
 	int fd;
 	uint32_t user_count, interface_count;
-	pthread_mutex_t lock; /* guards the rest */
 	uint64_t bytes, max_bytes;
 	bool has_ended;
+	int error;       /* of a write */
+	size_t buffered; /* bytes */
+	uint8_t buffer[BUFFER_BYTES];
 };
 
 static struct apus_dpdk_pcapng *files;
 
 /* --- writing -------------------------------------------------------------------------------------- */
-
-uint64_t apus_dpdk_pcapng_lock(struct apus_dpdk_pcapng *f)
-{
-	pthread_mutex_lock(&f->lock);
-	return f->has_ended ? 0 : f->max_bytes - f->bytes;
-}
-
-void apus_dpdk_pcapng_unlock(struct apus_dpdk_pcapng *f)
-{
-	pthread_mutex_unlock(&f->lock);
-}
 
 static void end(struct apus_dpdk_pcapng *f, const char *reason)
 {
@@ -54,76 +60,150 @@ static void end(struct apus_dpdk_pcapng *f, const char *reason)
 	f->has_ended = true;
 }
 
-void apus_dpdk_pcapng_end(struct apus_dpdk_pcapng *f)
+/* Returns 0 or an errno value. A short write to a file means that its disk is full. */
+static int write_buffer(struct apus_dpdk_pcapng *f)
 {
+	const struct iovec all = {f->buffer, f->buffered};
+	ssize_t written;
+
+	f->buffered = 0;
+	if (f->error || all.iov_len == 0)
+		return f->error;
+	written = TEMP_FAILURE_RETRY(pwritev(f->fd, &all, 1, (off_t)f->bytes));
+	if (written == (ssize_t)all.iov_len) {
+		f->bytes += all.iov_len;
+		return 0;
+	}
+	f->error = written < 0 ? errno : ENOSPC;
+	(void)!ftruncate(f->fd, (off_t)f->bytes);
+	return f->error;
+}
+
+bool apus_dpdk_pcapng_write(struct apus_dpdk_pcapng *f)
+{
+	if (write_buffer(f) != 0)
+		end(f, strerror(f->error));
+	return !f->error;
+}
+
+/* --- blocks --------------------------------------------------------------------------------------- */
+
+static void put(struct apus_dpdk_pcapng *f, const void *bytes, size_t count)
+{
+	memcpy(f->buffer + f->buffered, bytes, count);
+	f->buffered += count;
+}
+
+static void pad(struct apus_dpdk_pcapng *f)
+{
+	put(f, &(uint32_t){0}, -f->buffered & 3);
+}
+
+static void put_option(struct apus_dpdk_pcapng *f, uint16_t code, const void *value, size_t bytes)
+{
+	put(f, (uint16_t[]){code, (uint16_t)bytes}, 4);
+	put(f, value, bytes);
+	pad(f);
+}
+
+/* Begins a block with a frame or a text of `payload_bytes`. Returns its place in the buffer. */
+static size_t begin_block(struct apus_dpdk_pcapng *f, uint32_t type, size_t payload_bytes)
+{
+	if (f->buffered + payload_bytes + LAST_BLOCK_BYTES > BUFFER_BYTES)
+		(void)write_buffer(f);
+	put(f, (uint32_t[]){type, 0}, 8);
+	return f->buffered - 8;
+}
+
+/* Takes the block back, and returns false, if less than `spare_bytes` of the file would be left. */
+static bool end_block(struct apus_dpdk_pcapng *f, size_t at, size_t spare_bytes)
+{
+	const uint32_t bytes = (uint32_t)(f->buffered - at) + 8;
+
+	put(f, (uint32_t[]){0, bytes}, 8); /* the end of the options, and the length again */
+	memcpy(f->buffer + at + 4, &bytes, sizeof(bytes));
+	if (!f->has_ended && !f->error && f->bytes + f->buffered + spare_bytes <= f->max_bytes)
+		return true;
+	f->buffered = at;
+	return false;
+}
+
+static void put_time(struct apus_dpdk_pcapng *f, uint32_t interface_id, uint64_t time_ns)
+{
+	put(f, (uint32_t[]){interface_id, (uint32_t)(time_ns >> 32), (uint32_t)time_ns}, 12);
+}
+
+bool apus_dpdk_pcapng_put_frame(struct apus_dpdk_pcapng *f,
+				const struct apus_dpdk_pcapng_frame *frame)
+{
+	const struct iovec *parts = frame->parts;
+	const size_t bytes = parts[0].iov_len + parts[1].iov_len;
+	const size_t first = MIN(parts[0].iov_len, BUFFER_BYTES / 2);
+	const size_t saved = MIN(bytes, BUFFER_BYTES / 2), at = begin_block(f, FRAME, saved);
+
+	put_time(f, frame->interface_id, frame->time_ns);
+	put(f, (uint32_t[]){(uint32_t)saved, (uint32_t)bytes}, 8);
+	put(f, parts[0].iov_base, first);
+	put(f, parts[1].iov_base, saved - first);
+	pad(f);
+	put_option(f, EPB_FLAGS, &(uint32_t){frame->is_outbound ? 2 : 1}, 4);
+	if (frame->dropped_count)
+		put_option(f, EPB_DROPCOUNT, &(uint64_t){frame->dropped_count}, 8);
+	return end_block(f, at, LAST_BLOCK_BYTES);
+}
+
+static bool put_statistics(struct apus_dpdk_pcapng *f, const struct apus_dpdk_pcapng_drops *drops,
+			   bool is_last)
+{
+	const size_t at = begin_block(f, STATISTICS, 0);
+
+	put_time(f, drops->interface_id, drops->time_ns);
+	put_option(f, ISB_IFDROP, &drops->count, sizeof(drops->count));
+	if (is_last)
+		put_option(f, COMMENT, LAST_COMMENT, strlen(LAST_COMMENT));
+	return end_block(f, at, is_last ? 0 : LAST_BLOCK_BYTES);
+}
+
+_Static_assert(44 + sizeof(LAST_COMMENT) - 1 <= LAST_BLOCK_BYTES, "the last block fits");
+
+bool apus_dpdk_pcapng_put_drops(struct apus_dpdk_pcapng *f,
+				const struct apus_dpdk_pcapng_drops *drops)
+{
+	return put_statistics(f, drops, false);
+}
+
+static void end_at_limit(struct apus_dpdk_pcapng *f)
+{
+	(void)apus_dpdk_pcapng_write(f);
 	end(f, "it has reached its limit; raise dpdk.capture_bytes, or ulimit -f");
 }
 
-/* Returns 0 or an errno value. A short write to a file means that its disk is full. */
-static int write_blocks(struct apus_dpdk_pcapng *f, const struct iovec *parts, int count)
+void apus_dpdk_pcapng_end(struct apus_dpdk_pcapng *f, const struct apus_dpdk_pcapng_drops *drops)
 {
-	size_t bytes = 0;
-	ssize_t written;
-	int error;
-
-	for (int i = 0; i < count; i++)
-		bytes += parts[i].iov_len;
-	if (bytes > f->max_bytes - f->bytes)
-		return EFBIG;
-	do
-		written = pwritev(f->fd, parts, count, (off_t)f->bytes);
-	while (written < 0 && errno == EINTR);
-	if (written == (ssize_t)bytes) {
-		f->bytes += bytes;
-		return 0;
-	}
-	error = written < 0 ? errno : ENOSPC;
-	(void)!ftruncate(f->fd, (off_t)f->bytes);
-	return error;
+	(void)put_statistics(f, drops, true);
+	end_at_limit(f);
 }
 
-bool apus_dpdk_pcapng_append(struct apus_dpdk_pcapng *f, const struct iovec *parts, int count)
-{
-	const int error = write_blocks(f, parts, count);
-
-	if (error)
-		end(f, strerror(error));
-	return !error;
-}
-
+/* Returns 0 or an errno value, as does the next function. */
 static int write_section(struct apus_dpdk_pcapng *f)
 {
-	struct {
-		uint32_t type, block_bytes, byte_order;
-		uint16_t major, minor;
-		uint32_t unknown_length[2], block_bytes_again;
-	} block = {0x0a0d0d0a,   sizeof(block), 0x1a2b3c4d, 1, 0, {UINT32_MAX, UINT32_MAX},
-		   sizeof(block)};
+	const size_t at = begin_block(f, SECTION, 0);
 
-	return write_blocks(f, &(struct iovec){&block, sizeof(block)}, 1);
+	put(f, &(uint32_t){0x1a2b3c4d}, 4);
+	put(f, (uint16_t[]){1, 0}, 4);      /* the version */
+	put(f, &(uint64_t){UINT64_MAX}, 8); /* the length is not known */
+	return end_block(f, at, 0) ? write_buffer(f) : EFBIG;
 }
 
-/* An Ethernet interface with a name (option 2) and times in nanoseconds (option 9). */
+/* An Ethernet interface with times in nanoseconds. */
 static int write_interface(struct apus_dpdk_pcapng *f, const char *name)
 {
-	static const uint32_t zero;
-	const uint16_t name_bytes = (uint16_t)strlen(name), padding = -name_bytes & 3;
-	struct {
-		uint32_t type, block_bytes;
-		uint16_t link_type, reserved;
-		uint32_t snap_bytes;
-		uint16_t resolution_code, resolution_bytes;
-		uint8_t resolution[4];
-		uint16_t name_code, name_bytes;
-	} head = {1, 0, 1, 0, 0, 9, 1, {9}, 2, name_bytes};
-	uint32_t tail[2] = {0}; /* the end of the options, and the block's length */
-	const struct iovec parts[] = {{&head, sizeof(head)},
-				      {(void *)(uintptr_t)name, name_bytes},
-				      {(void *)(uintptr_t)&zero, padding},
-				      {tail, sizeof(tail)}};
+	const size_t at = begin_block(f, INTERFACE, strlen(name));
 
-	head.block_bytes = tail[1] = (uint32_t)(sizeof(head) + name_bytes + padding + sizeof(tail));
-	return write_blocks(f, parts, 4);
+	put(f, (uint16_t[]){1, 0, 0, 0}, 8); /* the link type, and no limit on a frame's length */
+	put_option(f, IF_TSRESOL, &(uint8_t){9}, 1);
+	put_option(f, IF_NAME, name, strlen(name));
+	return end_block(f, at, LAST_BLOCK_BYTES) ? write_buffer(f) : EFBIG;
 }
 
 /* --- opening and closing -------------------------------------------------------------------------- */
@@ -180,7 +260,6 @@ static struct apus_dpdk_pcapng *add_file(const char *path, uint64_t max_bytes)
 		max_bytes = limit.rlim_cur;
 	f->max_bytes = max_bytes;
 	snprintf(f->path, sizeof(f->path), "%.255s", path);
-	pthread_mutex_init(&f->lock, NULL);
 	f->next = files;
 	files = f;
 	return f;
@@ -189,13 +268,12 @@ static struct apus_dpdk_pcapng *add_file(const char *path, uint64_t max_bytes)
 /* A file that has ended gets no frames, and so needs no further interface. */
 static int add_interface(struct apus_dpdk_pcapng *f, const char *name, uint32_t *id_out)
 {
-	const int error = apus_dpdk_pcapng_lock(f) ? write_interface(f, name) : EFBIG;
+	const int error = write_interface(f, name);
 
 	if (error == EFBIG)
-		apus_dpdk_pcapng_end(f);
+		end_at_limit(f);
 	*id_out = f->interface_count;
 	f->interface_count += !error;
-	apus_dpdk_pcapng_unlock(f);
 	return error == EFBIG ? 0 : error;
 }
 
@@ -231,7 +309,6 @@ void apus_dpdk_pcapng_close(struct apus_dpdk_pcapng *f)
 	*at = f->next;
 	if (f->fd >= 0)
 		close(f->fd);
-	pthread_mutex_destroy(&f->lock);
 	free(f);
 }
 

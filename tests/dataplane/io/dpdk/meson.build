@@ -28,6 +28,9 @@ test('dpdk-driver', executable('test_driver', 'test_driver.c', 'stub_driver.c', 
 test('dpdk-capture', executable('test_capture', 'test_capture.c', 'stub_driver.c', export_dynamic: true,
     dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
   args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
+test('dpdk-borrowed', executable('test_borrowed', 'test_borrowed.c',
+    dependencies: [apus_internal_dep, cmocka, dpdk_dep.as_system()]),
+  args: [libapus_dpdk], depends: [libapus_dpdk], suite: 'unit', timeout: 120)
 test('dpdk-xdp', executable('test_xdp', 'test_xdp.c', export_dynamic: true, dependencies: [apus_internal_dep, cmocka]),
   args: [libapus_dpdk], depends: [libapus_dpdk], suite: ['unit', 'extended'], timeout: 120)
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: a capture has each frame of the port once, ends at its limit with a whole block, and never
- * holds up the port. The interop cases give such files to tshark.
+ * Goal: a capture has each frame of the port once, says which frames it lacks, ends at its limit
+ * with a whole block, and never holds up the port. The interop cases give such files to tshark.
  *
  * Method: the NIC of stub_driver.h, and a reader of pcapng that shares no code with the writer. This
  * program also stands in for pwritev(), to have a slow and a full disk. Exit 77 where EAL cannot start.
@@ -25,7 +25,9 @@ static bool is_disk_full;
 
 struct contents {
 	uint32_t bytes, inbound, outbound;
-	uint32_t with_length; /* frames of the length that was asked for */
+	uint32_t with_length;      /* frames of the length that was asked for */
+	uint64_t skipped, dropped; /* as the frames say, and as the last statistics do */
+	bool says_why_it_ends;
 	uint8_t last_inbound[64];
 };
 
@@ -49,6 +51,7 @@ static void note_frame(const uint32_t *block, uint32_t length, struct contents *
 	assert_int_equal(block[5], block[6]);
 	assert_in_range(seconds, time(NULL) - 3600, time(NULL) + 3600);
 	assert_in_range(options[1], 1, 2);
+	c->skipped += (options[2] & 0xffff) == 4 ? options[3] : 0;
 	c->with_length += block[5] == length;
 	c->outbound += options[1] == 2;
 	c->inbound += options[1] == 1;
@@ -66,13 +69,19 @@ static struct contents read_capture(const char *name, uint32_t length)
 	assert_non_null(file);
 	for (uint32_t idx = 0; (got = fread(block, 1, 8, file)) > 0; idx++) {
 		assert_int_equal(got, 8);
-		assert_int_equal(block[0], idx == 0 ? 0x0a0d0d0a : idx == 1 ? 1 : 6);
+		if (idx < 2 || block[0] != 5)
+			assert_int_equal(block[0], idx == 0 ? 0x0a0d0d0a : idx == 1 ? 1 : 6);
 		assert_in_range(block[1], 12, sizeof(block));
 		assert_int_equal(fread(block + 2, block[1] - 8, 1, file), 1);
 		assert_int_equal(block[block[1] / 4 - 1], block[1]);
 		c.bytes += block[1];
-		if (idx > 1)
+		if (block[0] == 6)
 			note_frame(block, length, &c);
+		if (block[0] != 5)
+			continue;
+		assert_int_equal(block[5] & 0xffff, 5);
+		memcpy(&c.dropped, block + 6, sizeof(c.dropped));
+		c.says_why_it_ends = memmem(block, block[1], "later frames are missing", 24);
 	}
 	fclose(file);
 	return c;
@@ -123,12 +132,14 @@ static void the_file_ends_at_its_limit(void **state)
 	assert_int_equal(stub_send(10), 1);
 	stub_close(state);
 	assert_in_range(read_capture(path, 0).bytes, 20000 - 1100, 20000);
+	assert_true(read_capture(path, 0).says_why_it_ends);
 	assert_int_equal(stub_logged(""), 1);
 }
 
 /* The second round makes blocks wrap around the ring's end. */
 static void a_slow_disk_costs_only_captured_frames(void **state)
 {
+	struct contents c;
 	uint64_t dropped;
 
 	assert_int_equal(stub_open(), 0);
@@ -144,8 +155,13 @@ static void a_slow_disk_costs_only_captured_frames(void **state)
 	dropped = stub_counter("port.capture_dropped");
 	assert_in_range(dropped, 1, 10000);
 	assert_true(nic.taken >= 20000);
+	stub_send(1); /* it carries the count of the last gap */
 	stub_close(state);
-	assert_int_equal(read_capture(path, 0).outbound + dropped, nic.taken);
+	c = read_capture(path, 0);
+	assert_int_equal(c.outbound + dropped, nic.taken);
+	assert_int_equal(c.skipped, dropped);
+	assert_int_equal(c.dropped, dropped);
+	assert_false(c.says_why_it_ends);
 }
 
 static void a_full_disk_leaves_a_readable_file(void **state)
