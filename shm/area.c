@@ -196,7 +196,9 @@ uint8_t *apus_shm_area_grow(struct apus_shm_area *area, size_t bytes)
 	uint8_t *base;
 
 	if (bytes == 0 || bytes % page || bytes > area->max_bytes - area->mapped_bytes ||
-	    area->extent_count == APUS_SHM_EXTENTS_MAX)
+	    area->extent_count == APUS_SHM_EXTENTS_MAX ||
+	    (area->file &&
+	     apus_shm_commit(area->file->fd, area->file_offset + area->mapped_bytes, bytes) != 0))
 		return NULL;
 	extents = realloc(area->extents, (area->extent_count + 1) * sizeof(*extents));
 	if (!extents)

@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <linux/sockios.h>
 #include <poll.h>
 #include <stdio.h>
@@ -20,10 +21,12 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #define BACKLOG  1024
@@ -492,6 +495,15 @@ void apus_shm_unmap(void *base, size_t bytes)
 {
 	if (base)
 		munmap(base, bytes);
+}
+
+size_t apus_shm_mapping_bytes(int fd, size_t bytes)
+{
+	struct statfs fs;
+
+	if (fstatfs(fd, &fs) != 0 || (uint32_t)fs.f_type != HUGETLBFS_MAGIC)
+		return bytes;
+	return roundup(bytes, (size_t)fs.f_bsize);
 }
 
 #ifndef F_SEAL_FUTURE_WRITE

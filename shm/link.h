@@ -123,6 +123,8 @@ int apus_shm_map(int fd, size_t bytes, bool writable, void **base_out);
 int apus_shm_map_at(int fd, uint64_t offset, size_t bytes, bool writable, bool is_sparse,
 		    void **base_out);
 void apus_shm_unmap(void *base, size_t bytes);
+/** What a mapping of `bytes` of this file takes. Linux unmaps huge pages only as a whole. */
+size_t apus_shm_mapping_bytes(int fd, size_t bytes);
 
 /** From now on the owner writes a region, and whoever receives its descriptor can only read it. Returns 0 or
  *  APUS_ENOTSUP. */

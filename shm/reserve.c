@@ -24,7 +24,6 @@
 /* More is a mistake, and no allocator need be asked; sanitizers end the process that does. */
 #define BYTES_MAX ((size_t)1 << 38)
 
-#define HUGE_BYTES ((size_t)2 << 20)
 /* Lazy pieces below this size stay untouched, because a process may have thousands. */
 #define LAZY_BYTES APUS_SHM_HUGE_MIN_BYTES
 
@@ -141,8 +140,8 @@ static int take_whole(size_t bytes, enum kind kind, struct apus_shm_reserve *out
 	/* Under the address sanitizer it may be heap memory, which is aligned to 16. */
 	bytes += UNIT_BYTES;
 	/* The kernel aligns a multiple of the huge page size. */
-	if (bytes > HUGE_BYTES)
-		bytes += -bytes % HUGE_BYTES;
+	if (bytes > APUS_SHM_HUGE_BYTES)
+		bytes += -bytes % APUS_SHM_HUGE_BYTES;
 	whole = kind == SPARSE ? allocate_sparse(bytes) : apus_fresh_alloc(1, bytes);
 
 	if (!whole)
@@ -163,7 +162,7 @@ void apus_shm_reserve_touch(const struct apus_shm_reserve *reserve, unsigned fla
 		return;
 	if (reserve->shelf)
 		memset(reserve->base, 0, reserve->shelf->piece_bytes);
-	if (reserve->whole_bytes >= HUGE_BYTES)
+	if (reserve->whole_bytes >= APUS_SHM_HUGE_BYTES)
 		(void)madvise(reserve->whole, reserve->whole_bytes, MADV_HUGEPAGE);
 	for (size_t at = 0; at < reserve->whole_bytes; at += apus_page_bytes())
 		((volatile char *)reserve->whole)[at] = 0;

@@ -16,15 +16,18 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /** How to back a region; bits. */
 #define APUS_SHM_HUGE \
 	1u /* reserved 2 MiB pages where there are any and the region is at least 1 MiB */
-#define APUS_SHM_TOUCH  2u  /* write every page now */
-#define APUS_SHM_OWN    4u  /* no piece of a common region, however small */
-#define APUS_SHM_LAZY   8u  /* a piece that nobody has had before is not touched; alone: no memfd */
-#define APUS_SHM_SPARSE 16u /* mlockall() does not touch it either (sparse.h) */
+#define APUS_SHM_TOUCH     2u /* write every page now */
+#define APUS_SHM_OWN       4u /* no piece of a common region, however small */
+#define APUS_SHM_LAZY      8u /* a piece that nobody has had before is not touched; alone: no memfd */
+#define APUS_SHM_SPARSE    16u /* mlockall() does not touch it either (sparse.h) */
+#define APUS_SHM_ONLY_HUGE 32u /* with APUS_SHM_HUGE: a region of that size fails without them */
 
+#define APUS_SHM_HUGE_BYTES ((size_t)2 << 20)
 /** Smaller regions get no huge pages. */
 #define APUS_SHM_HUGE_MIN_BYTES ((size_t)1 << 20)
 
@@ -49,8 +52,19 @@ struct apus_shm_segment {
  */
 int apus_shm_segment_create(size_t bytes, unsigned flags, struct apus_shm_segment *segment_out);
 
-/** Does what APUS_SHM_TOUCH does, to a region that nobody has used yet. */
-void apus_shm_segment_touch(const struct apus_shm_segment *segment);
+/** Creates a region on reserved huge pages, whatever its size, that only this process can write.
+ *  Returns false if there are too few. */
+bool apus_shm_segment_create_huge(size_t bytes, struct apus_shm_segment *segment_out);
+
+/** Does what APUS_SHM_TOUCH does, to a region that nobody has used yet. Returns 0 or APUS_ENOMEM. */
+int apus_shm_segment_touch(const struct apus_shm_segment *segment);
+/** Makes the pages of a range resident and writable. Returns false if the system refuses them, where a
+ *  page fault would have raised SIGBUS. Before Linux 5.14 it does nothing. */
+bool apus_shm_populate(void *start, size_t bytes);
+
+/** With vm.overcommit_memory = 2, allocates a range of a memfd that is about to be used. Linux charges
+ *  such a file page by page, and answers a fault beyond its limit with SIGBUS. Returns 0 or APUS_ENOMEM. */
+int apus_shm_commit(int fd, uint64_t offset, size_t bytes);
 
 /** Fills the page table for a mapping of a peer's file. If that file has fewer pages, it fills only
  *  the first hole_bytes, and allocates the pages that are missing there. */

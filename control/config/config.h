@@ -55,6 +55,7 @@ enum apus_ctl_announce_types {
 	APUS_CTL_ANNOUNCE_ALWAYS,
 	APUS_CTL_ANNOUNCE_NEVER
 };
+enum apus_ctl_hugepages { APUS_CTL_HUGE_OFF = 0, APUS_CTL_HUGE_ON, APUS_CTL_HUGE_AUTO };
 enum apus_ctl_type_matching { APUS_CTL_TYPES_NAMES = 0, APUS_CTL_TYPES_STRICT = 1 };
 
 /** One initial peer: a host, and the metatraffic port, or 0 for those of participant 0 … peers_max_index. */
@@ -223,6 +224,7 @@ struct apus_ctl_config {
 
 	uint32_t memory_budget_mib;
 	bool memory_growth;
+	uint32_t memory_hugepages; /**< enum apus_ctl_hugepages */
 
 	uint32_t filter_classes;     /**< the built-in one included */
 	uint32_t filter_class_bytes; /**< of a name */

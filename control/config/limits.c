@@ -447,6 +447,9 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Unless it is set, the participants of a process also share half of the control group's limit."),
 	SWITCH("memory.growth", "on", memory_growth,
 	       "Whether undeclared limits follow use. With off, every limit has its default and is allocated at creation."),
+	WORD("memory.hugepages", "auto", "off | on | auto", shm_words, memory_hugepages,
+	     "Put large declared pools and long shared-memory logs on the host's reserved huge pages. "
+	     "auto takes them where there are any, and on requires them."),
 	LIMIT("limits.participants", "", "256", "1…65536", 1, 65536, participants,
 	      "Most remote participants."),
 	LIMIT("limits.local_endpoints", "", "256", "1…65536", 1, 65536, local_endpoints,

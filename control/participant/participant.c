@@ -113,6 +113,10 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		       struct apus_dp_queue *opened, struct apus_dp_worker **worker_out, char *why,
 		       size_t why_bytes)
 {
+	static const unsigned huge_flags[] = {
+		[APUS_CTL_HUGE_AUTO] = APUS_SHM_HUGE,
+		[APUS_CTL_HUGE_ON] = APUS_SHM_HUGE | APUS_SHM_ONLY_HUGE,
+	};
 	const bool grows = apus_ctl_config_follows_use(&p->config, &p->config.local_endpoints);
 	struct apus_dp_worker_config c = {
 		.prefix = p->prefix,
@@ -144,8 +148,9 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 					      : (uint32_t)p->config.send_window_bytes,
 		.has_fixed_groups = p->config.multicast_is_fixed,
 		.nack_suppression_ns = p->config.nack_suppression_ns,
-		.segment_flags = (is_control ? 0 : APUS_SHM_HUGE | APUS_SHM_TOUCH) |
-				 (is_lazy(p, is_control) ? APUS_SHM_LAZY : 0),
+		.segment_flags =
+			(is_control ? 0 : huge_flags[p->config.memory_hugepages] | APUS_SHM_TOUCH) |
+			(is_lazy(p, is_control) ? APUS_SHM_LAZY : 0),
 		.lazy_memory = is_lazy(p, is_control),
 		.short_bursts = is_control,
 		.is_driven = !is_control && p->config.worker_mode == APUS_CTL_DRIVEN,
@@ -555,7 +560,7 @@ static void control_round(struct apus_participant *p)
 		work = apus_ctl_channel_receive(p, now);
 		work += apus_dp_worker_poll(p->control, now);
 	} while (work > 0 && apus_mono_now().ns - now.ns < APUS_NS_PER_MS &&
-	       match == apus_ctl_graph_best_effort_match(p->graph));
+		 match == apus_ctl_graph_best_effort_match(p->graph));
 	if (match != apus_ctl_graph_best_effort_match(p->graph))
 		apus_ctl_departure_note_arrival(p);
 	apus_ctl_departure_obey(p, work == 0, now);
@@ -692,10 +697,27 @@ static void check_kernel(struct apus_participant *p)
 	p->config.shm = APUS_CTL_SHM_OFF;
 }
 
+static int check_huge_pages(const struct apus_participant *p, char *why, size_t why_bytes)
+{
+	struct apus_shm_segment page = {0};
+
+	if (p->config.memory_hugepages != APUS_CTL_HUGE_ON ||
+	    apus_shm_segment_create_huge(1, &page)) {
+		apus_shm_segment_destroy(&page);
+		return 0;
+	}
+	snprintf(why, why_bytes,
+		 "memory.hugepages is on, and the host has no free huge page of 2 MiB; "
+		 "raise vm.nr_hugepages, or set memory.hugepages = auto");
+	return APUS_ENOMEM;
+}
+
 static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 {
 	int rc = apus_ctl_domain_check_relay(p, why, why_bytes);
 
+	if (rc == 0)
+		rc = check_huge_pages(p, why, why_bytes);
 	if (rc == 0)
 		rc = apus_ctl_domain_open_net(p, why, why_bytes);
 	if (rc != 0)

@@ -3,17 +3,11 @@
 #include "dataplane/memory/pool.h"
 
 #include "base/page.h"
-#include "shm/link.h"
 #include "shm/sparse.h"
 
 #include <apus/core.h>
 
 #include <stdlib.h>
-#include <sys/mman.h>
-
-#ifndef MADV_POPULATE_WRITE
-#define MADV_POPULATE_WRITE 23
-#endif
 
 #define FIRST_CHUNK_BYTES ((size_t)1024)
 /* What apus_dp_buffer.line can name. */
@@ -89,17 +83,6 @@ static void begin_fixed(struct apus_dp_pool *pool, size_t stride, uint32_t count
 }
 
 /* Huge pages need a file of their own. The host's reserve bounds how many such pools there are. */
-static bool map_huge(struct apus_dp_pool *pool, size_t bytes, unsigned segment_flags)
-{
-	if (!(segment_flags & APUS_SHM_HUGE) || bytes < APUS_SHM_HUGE_MIN_BYTES)
-		return false;
-	if (apus_shm_segment_create(bytes, APUS_SHM_HUGE | APUS_SHM_OWN, &pool->segment) == 0 &&
-	    pool->segment.huge && apus_shm_seal(&pool->segment) == 0)
-		return true;
-	apus_shm_segment_destroy(&pool->segment);
-	return false;
-}
-
 int apus_dp_pool_init_fixed_shared(struct apus_dp_pool *pool, uint32_t payload_bytes,
 				   uint32_t count, const struct apus_budget *owner,
 				   unsigned segment_flags)
@@ -108,17 +91,19 @@ int apus_dp_pool_init_fixed_shared(struct apus_dp_pool *pool, uint32_t payload_b
 	const size_t bytes = apus_page_round_up(stride * count);
 
 	apus_dp_pool_init(pool, NULL);
-	if (!map_huge(pool, bytes, segment_flags)) {
-		if (open_area(pool, owner, bytes, false) == 0)
-			pool->segment.base = apus_shm_area_grow(&pool->area, bytes);
+	if (bytes < APUS_SHM_HUGE_MIN_BYTES)
+		segment_flags &= ~(APUS_SHM_HUGE | APUS_SHM_ONLY_HUGE);
+	if (!(segment_flags & APUS_SHM_HUGE &&
+	      apus_shm_segment_create_huge(bytes, &pool->segment)) &&
+	    !(segment_flags & APUS_SHM_ONLY_HUGE) && open_area(pool, owner, bytes, false) == 0) {
+		pool->segment.base = apus_shm_area_grow(&pool->area, bytes);
 		pool->segment.bytes = bytes;
 	}
-	if (!pool->segment.base) {
+	if (!pool->segment.base ||
+	    (segment_flags & APUS_SHM_TOUCH && apus_shm_segment_touch(&pool->segment) != 0)) {
 		apus_dp_pool_fini(pool);
 		return APUS_ENOMEM;
 	}
-	if (segment_flags & APUS_SHM_TOUCH)
-		apus_shm_segment_touch(&pool->segment);
 	begin_fixed(pool, stride, count);
 	return 0;
 }
@@ -218,7 +203,8 @@ static struct apus_dp_pool_chunk *reuse_hole(struct apus_dp_pool *pool, size_t b
 		best = link;
 		max_bytes = chunk->extent.bytes;
 	}
-	if (!best)
+	if (!best || apus_shm_commit(pool->segment.fd,
+				     pool->area.file_offset + (*best)->extent.offset, bytes) != 0)
 		return NULL;
 	chunk = *best;
 	*best = chunk->next_vacated;
@@ -340,11 +326,9 @@ uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 	if (pool->uncut_bytes < stride && (pool->is_capped || !grow(pool, stride)))
 		return reuse(pool, size_class, APUS_DP_POOL_CLASSES);
 	buffer = (void *)pool->uncut;
-	if (!pool->fixed_bytes && payload_bytes >= POPULATE_MIN_BYTES) {
-		size_t before = (uintptr_t)buffer % apus_page_bytes();
-
-		(void)madvise(pool->uncut - before, before + payload_bytes, MADV_POPULATE_WRITE);
-	}
+	if (!pool->fixed_bytes && payload_bytes >= POPULATE_MIN_BYTES &&
+	    !apus_shm_populate(buffer, APUS_DP_SLOT_PAYLOAD + payload_bytes))
+		return NULL;
 	buffer->line = apus_dp_pool_is_shared(pool) ? uncut_line(pool) : APUS_DP_PRIVATE_LINE;
 	buffer->room_bytes = (uint32_t)stride - APUS_DP_SLOT_PAYLOAD;
 	buffer->size_class = size_class;

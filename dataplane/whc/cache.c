@@ -172,7 +172,8 @@ int apus_dp_cache_share(struct apus_dp_cache *cache)
 		return APUS_ENOMEM;
 	rc = cache->pool.fixed_bytes
 		     ? apus_dp_pool_init_fixed_shared(&shared, l->payload_bytes_max, all_slots(l),
-						      cache->budget, 0)
+						      cache->budget,
+						      cache->pool.segment.huge ? APUS_SHM_HUGE : 0)
 		     : apus_dp_pool_init_shared(&shared, cache->budget,
 						l->payload_bytes_max > KEEP_BYTES);
 	if (rc != 0)

@@ -26,10 +26,14 @@ enum apus_wire_feature {
 	APUS_WIRE_FEATURES_BASIC = 0x121571,
 	/** Its readers of user topics take BATCH submessages. */
 	APUS_WIRE_FEATURE_BATCHES = 1 << 7,
+	/** Its readers can map and unmap a shared-memory log on huge pages. */
+	APUS_WIRE_FEATURE_HUGE_LOGS = 1 << 24,
 };
 
 /** The features of this release. */
-#define APUS_WIRE_FEATURES ((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_BATCHES)
+#define APUS_WIRE_FEATURES                                                \
+	((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_BATCHES | \
+	 APUS_WIRE_FEATURE_HUGE_LOGS)
 
 /** True for Apus 0.7 or later. Any other peer is offered no extension. A client of a Discovery Server
  *  announces no version. */

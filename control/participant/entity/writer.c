@@ -123,7 +123,8 @@ static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
 	rc = apus_ctl_check_writer_fits(w->worker, o->topic, &c);
 	if (rc != 0)
 		return rc;
-	c.cache.shares_later = apus_ctl_allows_idle(p, w->worker) && writer_may_idle(&c);
+	c.cache.shares_later = apus_ctl_allows_idle(p, w->worker) && writer_may_idle(&c) &&
+			       p->config.memory_hugepages != APUS_CTL_HUGE_ON;
 	rc = prepare_writer(p, w, &c);
 	if (rc != 0)
 		return rc;

@@ -71,7 +71,8 @@ struct apus_ctl_shm_log {
 	struct apus_dp_shm_terms terms;
 	struct apus_shm_area area;
 	struct apus_shm_segment alone; /* instead of the area, if the log is for one match */
-	int fd;                        /* of either */
+	struct apus_shm_segment huge;  /* instead of both, if it is on huge pages */
+	int fd;                        /* of any of them */
 	uint64_t bits;
 	size_t charged_bytes;
 };

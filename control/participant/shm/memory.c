@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The memory of a route: the writer's pool and log, and the page of the match. */
 #include "base/fresh.h"
+#include "base/log.h"
 #include "base/page.h"
 #include "control/participant/shm/internal.h"
 #include "wire/discovery/form.h"
@@ -18,6 +19,8 @@
 #define WINDOW_BYTES (UINT32_C(8) << 20)
 /* A growing pool has tickets for at least so many whole logs. */
 #define WINDOWS_MIN 8
+/* A log of this size gets huge pages: 8,192 of the smallest cells. */
+#define HUGE_MIN_BYTES ((size_t)512 << 10)
 /* A resident reader allocates at most so much of each of a writer's files. */
 #define RESIDENT_BYTES (2 * (size_t)WINDOW_BYTES)
 
@@ -130,8 +133,41 @@ static void destroy_log(struct apus_ctl_shm *s, struct apus_ctl_shm_log *log)
 	apus_dp_log_fini(&log->dp);
 	apus_shm_area_close(&log->area);
 	apus_shm_segment_destroy(&log->alone);
+	apus_shm_segment_destroy(&log->huge);
 	apus_budget_refund(s->budget, log->charged_bytes);
 	free(log);
+}
+
+static bool reads_huge_logs(const struct apus_participant *p, const struct apus_ctl_shm_route *r)
+{
+	const struct apus_ctl_endpoint *reader = apus_ctl_graph_endpoint(p->graph, &r->reader);
+
+	return reader && reader->participant->record.features & APUS_WIRE_FEATURE_HUGE_LOGS;
+}
+
+/* Huge pages are resident from the start, and the host has reserved them for all its programs. Unless they
+ * are required, a writer with nothing declared and a sleeping worker therefore leaves them alone.
+ * A match has no caller that could fail, and the network would serve it worse than small pages do. */
+static bool map_huge_log(const struct apus_participant *p, const struct apus_ctl_shm_route *r,
+			 struct apus_ctl_shm_log *log, size_t bytes, bool pool_grows)
+{
+	const bool is_required = p->config.memory_hugepages == APUS_CTL_HUGE_ON;
+	const bool is_lazy = pool_grows && r->owner->worker->config.lazy_memory;
+
+	if (p->config.memory_hugepages == APUS_CTL_HUGE_OFF || bytes < HUGE_MIN_BYTES ||
+	    (is_lazy && !is_required))
+		return false;
+	if (reads_huge_logs(p, r) && apus_shm_segment_create_huge(bytes, &log->huge)) {
+		log->fd = log->huge.fd;
+		return true;
+	}
+	if (is_required)
+		apus_warn(
+			"writer \"%s\": memory.hugepages is on, but a log of %zu KiB lies on small pages: %s",
+			r->owner->topic, bytes >> 10,
+			reads_huge_logs(p, r) ? "too few huge pages are free; raise vm.nr_hugepages"
+					      : "its reader runs Apus 0.7");
+	return false;
 }
 
 /* A shared log shows what each reader selects: in its masks, and in the history and current values that
@@ -160,10 +196,12 @@ static uint32_t larger(uint32_t a, uint32_t b)
 	return a > b ? a : b;
 }
 
-static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct apus_writer *w,
+static struct apus_ctl_shm_log *create_log(struct apus_participant *p,
+					   const struct apus_ctl_shm_route *r,
 					   struct apus_shm_log_shape least, uint32_t quota,
 					   bool pool_grows)
 {
+	struct apus_writer *w = r->owner;
 	const struct apus_shm_log_shape own = choose_shape(p, w, pool_grows, &quota);
 	const struct apus_shm_log_shape shape = own.last_cell < least.last_cell ? least : own;
 	const bool is_short = apus_ctl_config_is_set(&p->config, &p->config.shm_slots);
@@ -184,8 +222,13 @@ static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct ap
 				      ? larger(quota * APUS_SHM_LOG_READERS, window * WINDOWS_MIN)
 				      : w->dp->config.cache.lent_slots,
 		.quota = quota};
-	memory.base = map_log(p, log, memory.bytes, pool_grows);
+	if (map_huge_log(p, r, log, memory.bytes, pool_grows))
+		memory = log->huge;
+	else
+		memory.base = map_log(p, log, memory.bytes, pool_grows);
 	if (!memory.base ||
+	    ((memory.huge || !w->worker->config.lazy_memory) &&
+	     apus_shm_segment_touch(&memory) != 0) ||
 	    apus_dp_log_init(&log->dp, &log->terms, memory.base, &w->dp->cache) != 0) {
 		destroy_log(p->shm, log);
 		return NULL;
@@ -193,22 +236,20 @@ static struct apus_ctl_shm_log *create_log(struct apus_participant *p, struct ap
 	log->dp.tickets.window = shares_slots(p) ? window : 0;
 	log->dp.tickets.window_bytes =
 		pool_grows && share_bytes < WINDOW_BYTES ? (uint32_t)share_bytes : WINDOW_BYTES;
-	if (w->worker->config.lazy_memory)
-		return log;
-	apus_shm_segment_touch(&memory);
-	if (!pool_grows)
+	if (!w->worker->config.lazy_memory && !pool_grows)
 		apus_shm_reserve_touch(&log->dp.ticket_memory, APUS_SHM_TOUCH);
 	return log;
 }
 
 /* A shared log of the route's writer that is long enough and has a free bit, or NULL. */
-static struct apus_ctl_shm_log *find_log(const struct apus_ctl_shm *s,
+static struct apus_ctl_shm_log *find_log(const struct apus_participant *p,
 					 const struct apus_ctl_shm_route *r,
 					 struct apus_shm_log_shape least)
 {
 	for (const struct apus_ctl_shm_route *other = NULL;
-	     (other = apus_ctl_shm_next_route(s, &r->writer, other));)
-		if (other->log && !other->log->alone.base && other->log->bits != UINT64_MAX &&
+	     !p->security && (other = apus_ctl_shm_next_route(p->shm, &r->writer, other));)
+		if (other->log && other->log->bits != UINT64_MAX &&
+		    (!other->log->huge.base || reads_huge_logs(p, r)) &&
 		    other->log->terms.capacity > least.last_cell)
 			return other->log;
 	return NULL;
@@ -233,7 +274,7 @@ bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r
 {
 	const struct apus_dp_pool *pool = &r->owner->dp->cache.pool;
 	const struct apus_shm_log_shape least = least_shape(p, r);
-	struct apus_ctl_shm_log *log = find_log(p->shm, r, least);
+	struct apus_ctl_shm_log *log = find_log(p, r, least);
 	struct apus_dp_shm_layout layout;
 	uint64_t start;
 	int rc;
@@ -247,7 +288,7 @@ bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r
 	apus_dp_worker_end_turn(r->owner->worker);
 	if (rc != 0 || (!offer->pool_grows && apus_shm_seal(&pool->segment) != 0))
 		return false;
-	r->log = log = log ? log : create_log(p, r->owner, least, quota, offer->pool_grows);
+	r->log = log = log ? log : create_log(p, r, least, quota, offer->pool_grows);
 	if (!log)
 		return false;
 	r->bit = ~log->bits & (log->bits + 1);
@@ -281,9 +322,9 @@ static int map_part(struct apus_ctl_shm_route *r, const struct apus_shm_message 
 {
 	const bool pool_grows = r->pool.next_page != NULL;
 
-	r->mapped_bytes[part] = bytes;
-	return apus_shm_map_at(raw->fds[part], offset, bytes, part == PAGE, pool_grows,
-			       &r->mapped[part]);
+	r->mapped_bytes[part] = part == LOG ? apus_shm_mapping_bytes(raw->fds[part], bytes) : bytes;
+	return apus_shm_map_at(raw->fds[part], offset, r->mapped_bytes[part], part == PAGE,
+			       pool_grows, &r->mapped[part]);
 }
 
 /* The route's reader, if it has declared its limits and touched its own memory; otherwise NULL. */

@@ -89,12 +89,13 @@ void apus_ctl_domain_shm_announce(const struct apus_participant *p, struct apus_
 
 /** The state of it, for people. */
 struct apus_ctl_shm_summary {
-	const char *directory; /**< NULL: not configured */
-	uint32_t participants; /**< connected to */
-	uint32_t written;      /**< matches of our writers */
-	uint32_t read;         /**< of our readers */
-	uint64_t bytes;        /**< of memory that others can map */
-	uint32_t huge, pools;  /**< of which lie on 2 MiB pages; that can be mapped */
+	const char *directory;    /**< NULL: not configured */
+	uint32_t participants;    /**< connected to */
+	uint32_t written;         /**< matches of our writers */
+	uint32_t read;            /**< of our readers */
+	uint64_t bytes;           /**< of memory that others can map */
+	uint32_t huge, pools;     /**< of which lie on 2 MiB pages; that can be mapped */
+	uint32_t huge_logs, logs; /**< likewise */
 	uint32_t fallbacks[APUS_SHM_REASONS]; /**< matches that take the network now, by reason */
 };
 void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl_shm_summary *out);

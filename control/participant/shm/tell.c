@@ -204,6 +204,10 @@ void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl
 	for (const struct apus_ctl_shm_peer *peer = p->shm->peers; peer; peer = peer->next)
 		out->participants += peer->out >= 0;
 	for (const struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
+		if (r->log && !(r->log->bits & (r->bit - 1))) { /* the log's first route */
+			out->logs++;
+			out->huge_logs += r->log->huge.huge;
+		}
 		if (!apus_ctl_shm_is_usable(r) || r->ended)
 			continue;
 		*(r->is_writer ? &out->written : &out->read) += 1;

@@ -111,8 +111,9 @@ static void report_shm(struct text *t, const struct apus_participant *p)
 	}
 	line(t, "shm: in %s with %u participants: %u matches written, %u read\n", shm.directory,
 	     shm.participants, shm.written, shm.read);
-	line(t, "shm: %llu KiB for others to map; %u of %u pools of it on 2 MiB pages\n",
-	     (unsigned long long)(shm.bytes / 1024), shm.huge, shm.pools);
+	line(t,
+	     "shm: %llu KiB for others to map; %u of %u pools and %u of %u logs on 2 MiB pages\n",
+	     (unsigned long long)(shm.bytes / 1024), shm.huge, shm.pools, shm.huge_logs, shm.logs);
 	for (int why = APUS_SHM_VERSION; why < APUS_SHM_REASONS; why++)
 		if (shm.fallbacks[why])
 			line(t, "shm: %u matches take the network: %s\n", shm.fallbacks[why],

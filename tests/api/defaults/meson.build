@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Programs that set nothing.
-foreach name : ['budget', 'bursts', 'growth', 'host', 'shm_auto', 'stopped', 'value_arena']
+foreach name : ['budget', 'bursts', 'channel', 'growth', 'host', 'shm_auto', 'stopped', 'value_arena']
   test('api-defaults-' + name, executable('test_' + name, 'test_' + name + '.c',
     '../support/allocations.c', dependencies: [apus_internal_dep, cmocka], link_args: wrap),
     env: name in ['bursts', 'growth'] ? {} : as_user, # mlockall() needs a privilege
     suite: 'unit', timeout: 240)
 endforeach
+test('api-defaults-pages', executable('test_pages', 'test_pages.c', dependencies: [apus_internal_dep, cmocka],
+  link_args: ['-Wl,--wrap=memfd_create', '-Wl,--wrap=madvise']), env: as_user, suite: 'unit', timeout: 240)
