@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What clients and servers share; see service.h. */
 #include "ros/service.h"
+#include "base/shared/endpoint_options.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -228,21 +229,15 @@ static int complete(struct endpoint *e, const char *label, const struct apus_end
 static int create(struct apus_ros_end *end, const struct apus_service_options *dds, bool is_client)
 {
 	struct apus_participant *participant = apus_ros_node_participant(end->node);
-	const struct apus_endpoint_options *out = is_client ? &dds->request : &dds->reply;
-	const struct apus_endpoint_options *in = is_client ? &dds->reply : &dds->request;
-	struct apus_writer_options writer = apus_writer_options_of(out);
-	struct apus_reader_options reader = apus_reader_options_of(in);
+	struct apus_writer_options writer;
+	struct apus_reader_options reader;
 	int rc;
 
-	/* The conversions above would drop these options silently. */
-	if (in->loans || in->publisher || out->subscriber || out->value_bytes ||
-	    out->filter_expression || out->filter_name || out->filter_class ||
-	    out->filter_parameter_count)
-		return apus_ros_fail(
-			APUS_EINVAL,
-			"only a reader can have a filter, value_bytes or a subscriber, and only a writer loans or a publisher");
-	writer.data = is_client ? dds->request_data : dds->reply_data;
-	reader.data = is_client ? dds->reply_data : dds->request_data;
+	if (!apus_to_writer_options(is_client ? &dds->request : &dds->reply,
+				    is_client ? dds->request_data : dds->reply_data, &writer) ||
+	    !apus_to_reader_options(is_client ? &dds->reply : &dds->request,
+				    is_client ? dds->reply_data : dds->request_data, &reader))
+		return apus_ros_fail(APUS_EINVAL, APUS_MISPLACED_OPTION);
 	rc = is_client ? apus_requester_new(participant, dds->name, &writer, &reader,
 					    dds->max_pending, &end->requester)
 		       : apus_replier_new(participant, dds->name, &reader, &writer, &end->replier);

@@ -151,11 +151,9 @@ static int apply_servers(struct apus_config *config)
 	return rc == 0 ? propose(config, "multicast", "off", source) : rc;
 }
 
-/* The plug-in of release 0.3 passes ROS_LOCALHOST_ONLY on as LOCALHOST without peers. */
-static const char *range_of(const struct apus_ros_context_options *options, const char *peers)
+static const char *range_of(const struct apus_ros_context_options *options)
 {
-	if (strcmp(variable(NULL, "ROS_LOCALHOST_ONLY"), "1") == 0 &&
-	    (!options->range || (strcmp(options->range, "LOCALHOST") == 0 && !*peers)))
+	if (strcmp(variable(NULL, "ROS_LOCALHOST_ONLY"), "1") == 0 && !options->range)
 		return "LOOPBACK";
 	return variable(options->range, range_name);
 }
@@ -164,7 +162,7 @@ int apus_ros_apply_discovery(struct apus_config *config,
 			     const struct apus_ros_context_options *options)
 {
 	const char *peers = variable(options->static_peers, "ROS_STATIC_PEERS");
-	const char *range = range_of(options, peers);
+	const char *range = range_of(options);
 	const bool is_loopback = strcmp(range, "LOOPBACK") == 0;
 	const bool is_local = is_loopback || strcmp(range, "LOCALHOST") == 0;
 	int rc = propose(config, "domain", variable(options->domain, "ROS_DOMAIN_ID"),

@@ -27,12 +27,15 @@ void camera_join(void)
 
 void *camera_open(const char *topic, bool is_writer)
 {
-	const struct apus_endpoint_options options = {.topic = topic, .type = &Frame_type};
+	const struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &Frame_type};
+	const struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = &Frame_type};
 	struct apus_writer *writer = NULL;
 	struct apus_reader *reader = NULL;
 
-	must(is_writer ? apus_writer_create(participant, &options, &writer)
-		       : apus_reader_create(participant, &options, &reader));
+	must(is_writer ? apus_writer_new(participant, &wo, &writer)
+		       : apus_reader_new(participant, &ro, &reader));
 	return is_writer ? (void *)writer : reader;
 }
 

@@ -34,7 +34,8 @@ static void set_limits(struct apus_config *c, const struct bulk_options *o)
 static void create(struct apus_participant *p, const struct bulk_options *o, uint32_t i,
 		   struct apus_writer **w, struct apus_reader **r)
 {
-	struct apus_endpoint_options e = {.type = &apus_shape_type};
+	struct apus_writer_options wo = {.size = sizeof(wo), .type = &apus_shape_type};
+	struct apus_reader_options ro = {.size = sizeof(ro), .type = &apus_shape_type};
 	struct apus_qos qos;
 	char topic[32];
 
@@ -48,12 +49,12 @@ static void create(struct apus_participant *p, const struct bulk_options *o, uin
 	qos.max_matches = bulk_matches(o);
 	qos.max_sample_bytes = 64;
 	bulk_topic(o, i, topic);
-	e.topic = topic;
-	e.qos = &qos;
+	wo.topic = ro.topic = topic;
+	wo.qos = ro.qos = &qos;
 	if (bulk_is_writer(o, i))
-		must(apus_writer_create(p, &e, w), "writer");
+		must(apus_writer_new(p, &wo, w), "writer");
 	else
-		must(apus_reader_create(p, &e, r), "reader");
+		must(apus_reader_new(p, &ro, r), "reader");
 }
 
 int main(int argc, char **argv)

@@ -16,8 +16,12 @@ static void create(int filtered)
 {
 	static const char *const topics[2] = {"FiltersPlain", "Filters"};
 	struct apus_qos wq, rq;
-	struct apus_endpoint_options o = {
-		.topic = topics[filtered], .type = &apus_shape_type, .qos = &rq};
+	const struct apus_writer_options wo = {.size = sizeof(wo),
+					       .topic = topics[filtered],
+					       .type = &apus_shape_type,
+					       .qos = &wq};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = topics[filtered], .type = &apus_shape_type, .qos = &rq};
 
 	apus_qos_writer_default(&wq);
 	apus_qos_reader_default(&rq);
@@ -27,11 +31,9 @@ static void create(int filtered)
 		o.filter_parameters = parameter;
 		o.filter_parameter_count = 1;
 	}
-	if (apus_reader_create(participant, &o, &reader[filtered]) != 0)
+	if (apus_reader_new(participant, &o, &reader[filtered]) != 0)
 		die("Apus: no reader");
-	o = (struct apus_endpoint_options){
-		.topic = topics[filtered], .type = &apus_shape_type, .qos = &wq};
-	if (apus_writer_create(participant, &o, &writer[filtered]) != 0 ||
+	if (apus_writer_new(participant, &wo, &writer[filtered]) != 0 ||
 	    apus_writer_wait_matched(writer[filtered], 1, 10 * NS_PER_SEC) != 0)
 		die("Apus: no writer");
 }

@@ -121,7 +121,7 @@ static void set_qos(const struct peer_options *o, struct apus_qos *q)
 }
 
 /* Changes the options to the market-data topic. A writer also gets its standby. */
-static int use_market(struct endpoint *e, struct apus_endpoint_options *options, struct apus_qos *q)
+static int use_market(struct endpoint *e, struct apus_writer_options *options, struct apus_qos *q)
 {
 	struct apus_writer *standby;
 	int rc;
@@ -134,12 +134,10 @@ static int use_market(struct endpoint *e, struct apus_endpoint_options *options,
 	q->deadline_ns = MARKET_DEADLINE_S * NS_PER_SEC;
 	q->lease_ns = MARKET_LEASE_S * NS_PER_SEC;
 	q->max_instances = q->max_samples = e->options.full_table ? MARKET_SYMBOLS : MARKET_PLACES;
-	if (!e->options.writer) {
-		options->filter_expression = MARKET_FILTER;
+	if (!e->options.writer)
 		return 0;
-	}
 	q->strength = MARKET_STANDBY;
-	rc = apus_writer_create(e->participant, options, &standby);
+	rc = apus_writer_new(e->participant, options, &standby);
 	q->strength = MARKET_PRIMARY;
 	return rc;
 }
@@ -177,7 +175,12 @@ static void *apus_open(const struct peer_options *o)
 	struct endpoint *e = calloc(1, sizeof(*e));
 	char topic[64];
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {.topic = topic, .qos = &qos};
+	struct apus_writer_options options = {.size = sizeof(options), .topic = topic, .qos = &qos};
+	struct apus_reader_options reading = {.size = sizeof(reading),
+					      .topic = topic,
+					      .qos = &qos,
+					      .filter_expression =
+						      o->market ? MARKET_FILTER : NULL};
 	int rc;
 
 	if (!e)
@@ -197,12 +200,13 @@ static void *apus_open(const struct peer_options *o)
 		 o->reliable, o->batch);
 	set_qos(o, &qos);
 	options.type = &e->type.type;
-	options.worker_idx = e->worker_idx;
+	options.worker_idx = reading.worker_idx = e->worker_idx;
 	options.loans = o->writer && !o->spawned ? LOANS : 0;
 	rc = o->market ? use_market(e, &options, &qos) : 0;
+	reading.type = options.type;
 	if (rc == 0)
-		rc = o->writer ? apus_writer_create(e->participant, &options, &e->writer)
-			       : apus_reader_create(e->participant, &options, &e->reader);
+		rc = o->writer ? apus_writer_new(e->participant, &options, &e->writer)
+			       : apus_reader_new(e->participant, &reading, &e->reader);
 	if (rc != 0)
 		fprintf(stderr, "routes: %s\n", apus_strerror(rc));
 	if (o->echoes && o->side == 1 && is_over_port(o) && !o->market)

@@ -7,7 +7,7 @@
 #ifndef APUS_DATAPLANE_WRITER_STORED_H
 #define APUS_DATAPLANE_WRITER_STORED_H
 
-#include <apus/options.h>
+#include <apus/writer.h>
 
 #include "dataplane/writer/writer.h"
 

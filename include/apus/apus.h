@@ -48,8 +48,4 @@
 #include <apus/relay.h>
 #include <apus/ros_context.h>
 
-/* For programs of earlier releases. */
-#include <apus/compat.h>
-#include <apus/options.h>
-
 #endif

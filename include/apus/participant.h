@@ -11,7 +11,6 @@
 #ifndef APUS_PARTICIPANT_H
 #define APUS_PARTICIPANT_H
 
-#include <apus/compat.h>
 #include <apus/config.h>
 #include <apus/core.h>
 #include <apus/filter.h>

@@ -149,7 +149,27 @@ APUS_API struct apus_reader *apus_replier_reader(const struct apus_replier *repl
 /** The replier's writer, for its GUID and statuses. The replier owns it. Any thread. */
 APUS_API struct apus_writer *apus_replier_writer(const struct apus_replier *replier);
 
-/* ---- superseded constructors ---- */
+/* ---- internal: both sides in one struct ----
+ * For ServiceOptions in C++, the ROS plug-in and the store. Applications call the constructors above. */
+
+/** A writer or a reader. The members mean the same as in their own options; leave the other kind's zero. */
+struct apus_endpoint_options {
+	const char *topic;
+	const struct apus_type *type;
+	const char *type_name;
+	const struct apus_qos *qos;
+	uint32_t worker_idx;
+	struct apus_publisher *publisher;
+	struct apus_subscriber *subscriber;
+	uint32_t value_bytes;
+	uint32_t loans;
+	const char *filter_name;
+	const char *filter_class;
+	const char *filter_expression;
+	const char *const *filter_parameters;
+	uint32_t filter_parameter_count;
+	struct apus_filter_error *filter_error;
+};
 
 /** Describes a service to both sides. Zero-initialise, then set the name and the two types. */
 struct apus_service_options {
@@ -162,11 +182,11 @@ struct apus_service_options {
 	uint32_t max_pending; /**< requester: open requests, up to 65,536; 0 means 1,024 */
 };
 
-/** The older form of apus_requester_new(), with the same results. */
+/** Calls apus_requester_new(). C++ programs built with release 0.7 need this function. */
 APUS_API int apus_requester_create(struct apus_participant *participant,
 				   const struct apus_service_options *options,
 				   struct apus_requester **requester_out);
-/** The older form of apus_replier_new(), with the same results. */
+/** The same for apus_replier_new(). */
 APUS_API int apus_replier_create(struct apus_participant *participant,
 				 const struct apus_service_options *options,
 				 struct apus_replier **replier_out);

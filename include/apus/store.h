@@ -8,6 +8,7 @@
 
 #include <apus/identity.h>
 #include <apus/raw.h>
+#include <apus/request.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -190,7 +191,7 @@ enum apus_feed_lack {
 };
 
 /**
- * As apus_writer_create_for(), for a writer that keeps a sample only until it is acknowledged, whatever
+ * Creates a writer with a `sole_reader` that keeps a sample only until it is acknowledged, whatever
  * durability it offers. Write once apus_writer_matched() is 1. Other Apus readers do not match it.
  * The GUID of another store's participant stands for that store's reliable readers.
  */

@@ -23,7 +23,10 @@ static void open_pair(const char *domain, const struct apus_qos *writer_qos,
 		      const struct apus_qos *reader_qos)
 {
 	struct apus_config *c = apus_config_create();
-	struct apus_endpoint_options o = {.topic = "A", .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "A", .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "A", .type = &apus_shape_type};
 	char why[256] = "";
 
 	assert_int_equal(apus_config_set(c, "interfaces", "lo", why, sizeof(why)), 0);
@@ -32,10 +35,10 @@ static void open_pair(const char *domain, const struct apus_qos *writer_qos,
 	if (apus_participant_create(c, &p, why, sizeof(why)) != 0)
 		fail_msg("%s", why);
 	apus_config_destroy(c);
-	o.qos = writer_qos;
-	assert_int_equal(apus_writer_create(p, &o, &w), 0);
-	o.qos = reader_qos;
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	wo.qos = writer_qos;
+	assert_int_equal(apus_writer_new(p, &wo, &w), 0);
+	ro.qos = reader_qos;
+	assert_int_equal(apus_reader_new(p, &ro, &r), 0);
 	assert_int_equal(apus_writer_wait_matched(w, 1, SEC), 0);
 	assert_int_equal(apus_reader_wait_matched(r, 1, SEC), 0);
 }

@@ -81,11 +81,13 @@ static void run(const char *name, const char *value)
 {
 	struct apus_participant *a = participant(name, value), *b = participant(name, value);
 	struct apus_qos wq, rq;
-	struct apus_endpoint_options wo = {.topic = "T", .type = &apus_shape_type, .qos = &wq};
-	struct apus_endpoint_options ro = {.topic = "T",
-					   .type = &apus_shape_type,
-					   .qos = &rq,
-					   .filter_expression = "x >= 0 AND color = 'RED'"};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "T", .type = &apus_shape_type, .qos = &wq};
+	struct apus_reader_options ro = {.size = sizeof(ro),
+					 .topic = "T",
+					 .type = &apus_shape_type,
+					 .qos = &rq,
+					 .filter_expression = "x >= 0 AND color = 'RED'"};
 	struct apus_writer *w;
 	struct apus_reader *r;
 	struct apus_shape shape = {.color = "RED", .shapesize = 30};
@@ -98,8 +100,8 @@ static void run(const char *name, const char *value)
 	wq.history = rq.history = APUS_KEEP_ALL;
 	wq.max_blocking_ns = 5 * INT64_C(1000000000);
 	rq.reliability = APUS_RELIABLE;
-	assert_int_equal(apus_writer_create(a, &wo, &w), 0);
-	assert_int_equal(apus_reader_create(b, &ro, &r), 0);
+	assert_int_equal(apus_writer_new(a, &wo, &w), 0);
+	assert_int_equal(apus_reader_new(b, &ro, &r), 0);
 	assert_int_equal(apus_writer_wait_matched(w, 1, 5 * INT64_C(1000000000)), 0);
 	assert_int_equal(apus_reader_wait_matched(r, 1, 5 * INT64_C(1000000000)), 0);
 	await_quiet();
@@ -226,7 +228,8 @@ static struct apus_reader *one_of_many(struct apus_participant *p, int i,
 				       const struct apus_predicate *composed)
 {
 	struct apus_qos q;
-	struct apus_endpoint_options o = {.topic = "M", .type = &apus_shape_type, .qos = &q};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = "M", .type = &apus_shape_type, .qos = &q};
 	struct apus_reader *r = NULL;
 	char text[64];
 
@@ -241,7 +244,7 @@ static struct apus_reader *one_of_many(struct apus_participant *p, int i,
 		 i, i);
 	o.filter_expression = i == 10 ? apus_predicate_text(composed) : text;
 	o.filter_class = i == 11 ? "OWN" : NULL;
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p, &o, &r), 0);
 	return r;
 }
 
@@ -275,7 +278,8 @@ static void test_many_filters(void **state)
 	struct apus_reader *r[READERS];
 	uint32_t got[READERS] = {0};
 	struct apus_qos q;
-	struct apus_endpoint_options o = {.topic = "M", .type = &apus_shape_type, .qos = &q};
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = "M", .type = &apus_shape_type, .qos = &q};
 	struct apus_writer *w;
 
 	(void)state;
@@ -284,7 +288,7 @@ static void test_many_filters(void **state)
 	apus_qos_writer_default(&q);
 	q.history = APUS_KEEP_ALL;
 	q.max_blocking_ns = 5 * INT64_C(1000000000);
-	assert_int_equal(apus_writer_create(a, &o, &w), 0);
+	assert_int_equal(apus_writer_new(a, &o, &w), 0);
 	for (int i = 0; i < READERS; i++)
 		r[i] = one_of_many(b, i, composed);
 	assert_int_equal(apus_writer_wait_matched(w, READERS, 10 * INT64_C(1000000000)), 0);

@@ -54,7 +54,10 @@ static void an_hour_forward_and_back(void **state)
 	struct apus_participant *a = participant("caller"), *b = participant("caller");
 	struct apus_qos qos;
 	char topic[64];
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = &apus_shape_type, .qos = &qos};
 	struct apus_deadline_status missed, requested;
 	struct apus_liveliness_status live;
 	struct apus_liveliness_lost_status lapsed;
@@ -74,13 +77,13 @@ static void an_hour_forward_and_back(void **state)
 	qos.liveliness = APUS_MANUAL_BY_TOPIC;
 	qos.lease_ns = 400 * MS;
 	qos.history = APUS_KEEP_ALL;
-	assert_int_equal(apus_writer_create(a, &o, &w), 0);
+	assert_int_equal(apus_writer_new(a, &wo, &w), 0);
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
 	qos.deadline_ns = 400 * MS;
 	qos.lease_ns = 400 * MS;
 	qos.history = APUS_KEEP_ALL;
-	assert_int_equal(apus_reader_create(b, &o, &r), 0);
+	assert_int_equal(apus_reader_new(b, &ro, &r), 0);
 	end = apus_mono_add(apus_mono_now(), 20 * APUS_NS_PER_SEC);
 	while (apus_writer_matched(w) == 0 || apus_reader_matched(r) == 0) {
 		assert_true(apus_mono_before(apus_mono_now(), end));

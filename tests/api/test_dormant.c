@@ -19,16 +19,19 @@ static void open_pairs(enum route route, const char *mode)
 	const char *const settings[] = {"worker.mode", mode, "memory.growth", "off", NULL};
 	struct apus_qos qos;
 	char topic[32];
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = &apus_shape_type, .qos = &qos};
 
 	route_open(&pair, route, DOMAIN, settings);
 	for (int i = 0; i < PAIRS; i++) {
 		snprintf(topic, sizeof(topic), "Dormant%d_%d", (int)getpid(), i);
 		apus_qos_writer_default(&qos);
-		assert_int_equal(apus_writer_create(pair.w, &o, &w[i]), 0);
+		assert_int_equal(apus_writer_new(pair.w, &wo, &w[i]), 0);
 		apus_qos_reader_default(&qos);
 		qos.reliability = i % 2 ? APUS_RELIABLE : APUS_BEST_EFFORT;
-		assert_int_equal(apus_reader_create(pair.r, &o, &r[i]), 0);
+		assert_int_equal(apus_reader_new(pair.r, &ro, &r[i]), 0);
 	}
 }
 

@@ -39,21 +39,25 @@ static struct apus_participant *participant(const char *domain, const char *mode
 
 static struct apus_writer *writer(struct apus_participant *p, const struct apus_qos *qos)
 {
-	struct apus_endpoint_options o = {.topic = "T", .type = &apus_shape_type, .qos = qos};
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = "T", .type = &apus_shape_type, .qos = qos};
 	struct apus_writer *w;
 
-	assert_int_equal(apus_writer_create(p, &o, &w), 0);
+	assert_int_equal(apus_writer_new(p, &o, &w), 0);
 	return w;
 }
 
 static struct apus_reader *reader(struct apus_participant *p, const struct apus_qos *qos,
 				  const char *filter)
 {
-	struct apus_endpoint_options o = {
-		.topic = "T", .type = &apus_shape_type, .qos = qos, .filter_expression = filter};
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = "T",
+					.type = &apus_shape_type,
+					.qos = qos,
+					.filter_expression = filter};
 	struct apus_reader *r;
 
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p, &o, &r), 0);
 	return r;
 }
 
@@ -251,7 +255,10 @@ static void test_life_cycle(void **state)
 static void test_refusals(void **state)
 {
 	struct apus_participant *p = participant("96", "spawned");
-	struct apus_endpoint_options o = {.topic = "T", .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "T", .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "T", .type = &apus_shape_type};
 	struct apus_filter_error error = {0};
 	struct apus_writer *w = (void *)1;
 	struct apus_reader *r = (void *)1;
@@ -261,30 +268,28 @@ static void test_refusals(void **state)
 	(void)state;
 	memset(topic, 'a', sizeof(topic));
 	topic[299] = '\0';
-	o.topic = topic;
-	assert_int_equal(apus_writer_create(p, &o, &w), APUS_EINVAL);
-	o.topic = "";
-	assert_int_equal(apus_writer_create(p, &o, &w), APUS_EINVAL);
-	o.topic = "T";
-	o.worker_idx = 1;
-	assert_int_equal(apus_writer_create(p, &o, &w), APUS_EINVAL);
-	o.worker_idx = 0;
-	o.filter_expression = "x > 1";
-	assert_int_equal(apus_writer_create(p, &o, &w), APUS_EINVAL);
-	o.filter_expression = "nosuch > 1";
-	o.filter_error = &error;
-	assert_int_equal(apus_reader_create(p, &o, &r), APUS_EFILTER);
+	wo.topic = topic;
+	assert_int_equal(apus_writer_new(p, &wo, &w), APUS_EINVAL);
+	wo.topic = "";
+	assert_int_equal(apus_writer_new(p, &wo, &w), APUS_EINVAL);
+	wo.topic = ro.topic = "T";
+	wo.worker_idx = 1;
+	assert_int_equal(apus_writer_new(p, &wo, &w), APUS_EINVAL);
+	ro.worker_idx = 0;
+	ro.filter_expression = "nosuch > 1";
+	ro.filter_error = &error;
+	assert_int_equal(apus_reader_new(p, &ro, &r), APUS_EFILTER);
 	assert_int_equal(error.position, 0);
 	assert_int_equal(error.length, 6);
-	o.filter_expression = NULL;
+	ro.filter_expression = NULL;
 	apus_qos_reader_default(&qos);
 	qos.depth = 10;
 	qos.max_samples_per_instance = 5;
-	o.qos = &qos;
-	assert_int_equal(apus_reader_create(p, &o, &r), APUS_EQOS);
+	ro.qos = &qos;
+	assert_int_equal(apus_reader_new(p, &ro, &r), APUS_EQOS);
 	apus_qos_reader_default(&qos);
 	qos.durability = APUS_PERSISTENT + 1;
-	assert_true(apus_reader_create(p, &o, &r) < 0);
+	assert_true(apus_reader_new(p, &ro, &r) < 0);
 	assert_ptr_equal(w, (void *)1);
 	assert_ptr_equal(r, (void *)1);
 	apus_participant_destroy(p);
@@ -443,8 +448,10 @@ static void test_room_for_what_was_refused(void **state)
 {
 	struct apus_config *c = apus_config_create();
 	struct apus_participant *p, *other = participant("99", "spawned");
-	struct apus_endpoint_options a = {.topic = "A", .type = &apus_shape_type};
-	struct apus_endpoint_options b = {.topic = "B", .type = &apus_shape_type};
+	const struct apus_reader_options ra = {sizeof(ra), "A", &apus_shape_type};
+	const struct apus_reader_options rb = {sizeof(rb), "B", &apus_shape_type};
+	const struct apus_writer_options wa = {sizeof(wa), "A", &apus_shape_type};
+	const struct apus_writer_options wb = {sizeof(wb), "B", &apus_shape_type};
 	struct apus_writer *w[2];
 	struct apus_reader *r[2];
 	int first;
@@ -455,10 +462,10 @@ static void test_room_for_what_was_refused(void **state)
 	assert_int_equal(apus_config_set(c, "limits.remote_writers", "1", NULL, 0), 0);
 	assert_int_equal(apus_participant_create(c, &p, NULL, 0), 0);
 	apus_config_destroy(c);
-	assert_int_equal(apus_reader_create(p, &a, &r[0]), 0);
-	assert_int_equal(apus_reader_create(p, &b, &r[1]), 0);
-	assert_int_equal(apus_writer_create(other, &a, &w[0]), 0);
-	assert_int_equal(apus_writer_create(other, &b, &w[1]), 0);
+	assert_int_equal(apus_reader_new(p, &ra, &r[0]), 0);
+	assert_int_equal(apus_reader_new(p, &rb, &r[1]), 0);
+	assert_int_equal(apus_writer_new(other, &wa, &w[0]), 0);
+	assert_int_equal(apus_writer_new(other, &wb, &w[1]), 0);
 	assert_int_equal(await_matched(r, 1), 1);
 	first = apus_reader_matched(r[0]) ? 0 : 1;
 	apus_writer_destroy(w[first]);

@@ -16,7 +16,8 @@ static struct route_pair p;
 static struct apus_writer *w;
 static struct apus_reader *r;
 static struct apus_qos writer_qos, reader_qos;
-static struct apus_endpoint_options options;
+static struct apus_writer_options wo;
+static struct apus_reader_options ro;
 static uint32_t written, room = ROOM;
 static bool keeps_last; /* the writer does, and the reader has room for all */
 
@@ -75,12 +76,14 @@ static void begin(bool is_large, int reliability, int durability)
 	}
 	writer_qos = q;
 	reader_qos.reliability = reliability;
-	options = (struct apus_endpoint_options){
-		.topic = "Express", .type = is_large ? keyless_block() : tick_types, .qos = &q};
+	wo = (struct apus_writer_options){.size = sizeof(wo),
+					  .topic = "Express",
+					  .type = is_large ? keyless_block() : tick_types,
+					  .qos = &q};
 	route_open(&p, ROUTE_SHM, 9, NULL);
-	assert_int_equal(apus_writer_create(p.w, &options, &w), 0);
-	options.qos = &reader_qos;
-	assert_int_equal(apus_reader_create(p.r, &options, &r), 0);
+	assert_int_equal(apus_writer_new(p.w, &wo, &w), 0);
+	ro = (struct apus_reader_options){sizeof(ro), wo.topic, wo.type, .qos = &reader_qos};
+	assert_int_equal(apus_reader_new(p.r, &ro, &r), 0);
 	route_match(&p, w, 1, r, 1);
 	for (written = 0; written < 4;) {
 		assert_int_equal(write_next(), 0);
@@ -146,7 +149,7 @@ static void a_second_reader_gets_its_share(void **state)
 		struct apus_reader *late;
 
 		begin(false, APUS_RELIABLE, keeps ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE);
-		assert_int_equal(apus_reader_create(p.r, &options, &late), 0);
+		assert_int_equal(apus_reader_new(p.r, &ro, &late), 0);
 		route_match(&p, w, 2, late, 1);
 		assert_int_equal(write_next(), 0);
 		assert_int_equal(take_next(r), written);
@@ -263,8 +266,8 @@ static void a_returned_tray_keeps_no_instance(void **state)
 	apus_writer_destroy(w);
 	route_match(&p, NULL, 0, r, 0);
 	route_settle(&p);
-	options.qos = NULL;
-	assert_int_equal(apus_writer_create(p.w, &options, &w), 0);
+	wo.qos = NULL;
+	assert_int_equal(apus_writer_new(p.w, &wo, &w), 0);
 	route_match(&p, w, 1, r, 1);
 	assert_int_equal(write_next(), 0);
 	route_settle(&p);
@@ -281,8 +284,8 @@ static void a_loan_survives_a_return_to_the_wrong_reader(void **state)
 
 	(void)state;
 	begin(false, APUS_RELIABLE, APUS_VOLATILE);
-	options.topic = "Other";
-	assert_int_equal(apus_reader_create(p.r, &options, &other), 0);
+	ro.topic = "Other";
+	assert_int_equal(apus_reader_new(p.r, &ro, &other), 0);
 	for (int is_stored = 0; is_stored < 2; is_stored++) {
 		assert_int_equal(write_next(), 0);
 		assert_int_equal(apus_take(r, &s, 1, is_stored ? &(struct apus_select){0} : NULL),

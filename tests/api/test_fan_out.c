@@ -187,19 +187,22 @@ static uint32_t lost;
 static int set_up_best_effort(void **state)
 {
 	struct apus_qos q;
-	struct apus_endpoint_options o = {.topic = TOPIC, .type = &tick_types[0], .qos = &q};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = TOPIC, .type = &tick_types[0], .qos = &q};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = TOPIC, .type = &tick_types[0], .qos = &q};
 
 	/* The setting keeps the log shorter than the readers' histories. */
 	route_open(&pair, ROUTE_SHM, 10, (const char *[]){"shm.slots", "1024", NULL});
 	apus_qos_writer_default(&q);
 	q.reliability = *state ? APUS_RELIABLE : APUS_BEST_EFFORT;
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
 	apus_qos_reader_default(&q);
 	q.history = APUS_KEEP_ALL;
 	q.max_samples = q.max_samples_per_instance = 2 * LOG_CELLS;
 	for (int k = 0; k < READERS; k++) {
 		q.reliability = *state && k == READERS - 1 ? APUS_RELIABLE : APUS_BEST_EFFORT;
-		assert_int_equal(apus_reader_create(pair.r, &o, &readers[k]), 0);
+		assert_int_equal(apus_reader_new(pair.r, &ro, &readers[k]), 0);
 		route_match(&pair, writer, (uint32_t)k + 1, readers[k], 1);
 		taken[k] = written;
 	}

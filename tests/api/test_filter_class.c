@@ -93,10 +93,11 @@ static struct apus_participant *open_one(const char *setting, const char *value)
 
 static struct apus_reader *open_reader(struct apus_participant *p, const char *expression)
 {
-	struct apus_endpoint_options o = {.topic = "L",
-					  .type = &apus_shape_type,
-					  .filter_class = "LETTER",
-					  .filter_expression = expression};
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = "L",
+					.type = &apus_shape_type,
+					.filter_class = "LETTER",
+					.filter_expression = expression};
 	struct apus_reader *r = NULL;
 	struct apus_qos q;
 
@@ -104,7 +105,7 @@ static struct apus_reader *open_reader(struct apus_participant *p, const char *e
 	q.reliability = APUS_RELIABLE;
 	q.history = APUS_KEEP_ALL;
 	o.qos = &q;
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p, &o, &r), 0);
 	return r;
 }
 
@@ -141,10 +142,11 @@ static void registration_and_refusals(void **state)
 {
 	struct apus_participant *p = open_one("filter.class_max_count", "2");
 	struct apus_filter_class other = letter, bad = letter;
-	struct apus_endpoint_options o = {.topic = "L",
-					  .type = &apus_shape_type,
-					  .filter_class = "NONE",
-					  .filter_expression = "R"};
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = "L",
+					.type = &apus_shape_type,
+					.filter_class = "NONE",
+					.filter_expression = "R"};
 	struct apus_reader *r = NULL;
 
 	(void)state;
@@ -165,10 +167,10 @@ static void registration_and_refusals(void **state)
 	bad.evaluate = NULL;
 	assert_int_equal(apus_filter_class_register(p, &bad), APUS_EINVAL);
 	assert_int_equal(apus_filter_class_unregister(p, "OTHER"), APUS_ENOENT);
-	assert_int_equal(apus_reader_create(p, &o, &r), APUS_ENOENT);
+	assert_int_equal(apus_reader_new(p, &o, &r), APUS_ENOENT);
 	o.filter_class = "LETTER";
 	o.filter_expression = "RED";
-	assert_int_equal(apus_reader_create(p, &o, &r), APUS_EFILTER);
+	assert_int_equal(apus_reader_new(p, &o, &r), APUS_EFILTER);
 	assert_null(r);
 	assert_int_equal(compiled, finalized);
 	assert_int_equal(apus_filter_class_unregister(p, "LETTER"), 0);
@@ -213,7 +215,7 @@ static void classes_in_use_stay(void **state)
 static void readers_and_writers_ask_it(void **state)
 {
 	struct apus_participant *here = open_one(NULL, NULL), *there = open_one(NULL, NULL);
-	struct apus_endpoint_options o = {.topic = "L", .type = &apus_shape_type};
+	struct apus_writer_options o = {.size = sizeof(o), .topic = "L", .type = &apus_shape_type};
 	struct apus_writer *w;
 	struct apus_reader *r;
 	struct apus_qos q;
@@ -224,7 +226,7 @@ static void readers_and_writers_ask_it(void **state)
 	apus_qos_writer_default(&q);
 	q.history = APUS_KEEP_ALL;
 	o.qos = &q;
-	assert_int_equal(apus_writer_create(here, &o, &w), 0);
+	assert_int_equal(apus_writer_new(here, &o, &w), 0);
 	r = open_reader(there, "R");
 	meet(w, r);
 	for (int i = 0; i < 10; i++)
@@ -260,17 +262,19 @@ static void the_builtin_name_can_be_taken(void **state)
 {
 	struct apus_participant *p = open_one("filter.disable_builtin_sql", "on");
 	struct apus_filter_class sql = letter;
-	struct apus_endpoint_options o = {
-		.topic = "L", .type = &apus_shape_type, .filter_expression = "x = 5"};
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = "L",
+					.type = &apus_shape_type,
+					.filter_expression = "x = 5"};
 	struct apus_reader *r = NULL;
 
 	(void)state;
-	assert_int_equal(apus_reader_create(p, &o, &r), APUS_ENOENT);
+	assert_int_equal(apus_reader_new(p, &o, &r), APUS_ENOENT);
 	sql.name = "DDSSQL";
 	assert_int_equal(apus_filter_class_register(p, &sql), 0);
-	assert_int_equal(apus_reader_create(p, &o, &r), APUS_EFILTER); /* by that class */
+	assert_int_equal(apus_reader_new(p, &o, &r), APUS_EFILTER); /* by that class */
 	o.filter_expression = "x";
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p, &o, &r), 0);
 	apus_participant_destroy(p);
 	p = open_one("filtering", "off");
 	assert_int_equal(apus_filter_class_register(p, &letter), APUS_ENOTSUP);
@@ -279,10 +283,12 @@ static void the_builtin_name_can_be_taken(void **state)
 
 static int open_sql(struct apus_participant *p, const char *expression, struct apus_reader **r_out)
 {
-	const struct apus_endpoint_options o = {
-		.topic = "L", .type = &apus_shape_type, .filter_expression = expression};
+	const struct apus_reader_options o = {.size = sizeof(o),
+					      .topic = "L",
+					      .type = &apus_shape_type,
+					      .filter_expression = expression};
 
-	return apus_reader_create(p, &o, r_out);
+	return apus_reader_new(p, &o, r_out);
 }
 
 /* What counts against the limit of expressions is how many different ones readers have, not how many readers. */

@@ -50,7 +50,10 @@ static void test_refusals(void **state)
 	struct apus_publisher *pub, *foreign;
 	struct apus_subscriber *sub;
 	struct apus_group_options bad = {.access_scope = 3};
-	struct apus_endpoint_options o = {.topic = "G", .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "G", .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "G", .type = &apus_shape_type};
 	struct apus_qos qos;
 	struct apus_writer *w;
 	struct apus_reader *r;
@@ -64,19 +67,16 @@ static void test_refusals(void **state)
 	assert_int_equal(apus_subscriber_create(p, NULL, &sub), 0);
 	assert_int_equal(apus_publisher_create(other, NULL, &foreign), 0);
 
-	o.subscriber = sub;
-	assert_int_equal(apus_writer_create(p, &o, &w), APUS_EINVAL);
-	o.subscriber = NULL;
-	o.publisher = pub;
-	assert_int_equal(apus_reader_create(p, &o, &r), APUS_EINVAL);
-	o.publisher = foreign;
-	assert_int_equal(apus_writer_create(p, &o, &w), APUS_EINVAL);
+	ro.subscriber = sub;
+	assert_int_equal(apus_reader_new(other, &ro, &r), APUS_EINVAL);
+	wo.publisher = foreign;
+	assert_int_equal(apus_writer_new(p, &wo, &w), APUS_EINVAL);
 	/* A member that contradicts its group. */
 	apus_qos_writer_default(&qos);
 	qos.access_scope = APUS_SCOPE_TOPIC;
-	o.publisher = pub;
-	o.qos = &qos;
-	assert_int_equal(apus_writer_create(p, &o, &w), APUS_EINVAL);
+	wo.publisher = pub;
+	wo.qos = &qos;
+	assert_int_equal(apus_writer_new(p, &wo, &w), APUS_EINVAL);
 	apus_participant_destroy(other);
 	apus_participant_destroy(p);
 }
@@ -87,7 +87,10 @@ static void test_members(void **state)
 	struct apus_group_options topic = {.access_scope = APUS_SCOPE_TOPIC};
 	struct apus_publisher *pub;
 	struct apus_subscriber *sub;
-	struct apus_endpoint_options o = {.topic = "G", .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "G", .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "G", .type = &apus_shape_type};
 	struct seen seen = {.count = 0};
 	struct apus_writer *w;
 	struct apus_reader *r;
@@ -95,11 +98,10 @@ static void test_members(void **state)
 	(void)state;
 	assert_int_equal(apus_publisher_create(p, &topic, &pub), 0);
 	assert_int_equal(apus_subscriber_create(p, &topic, &sub), 0);
-	o.publisher = pub;
-	assert_int_equal(apus_writer_create(p, &o, &w), 0);
-	o.publisher = NULL;
-	o.subscriber = sub;
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	wo.publisher = pub;
+	assert_int_equal(apus_writer_new(p, &wo, &w), 0);
+	ro.subscriber = sub;
+	assert_int_equal(apus_reader_new(p, &ro, &r), 0);
 	apus_visit_endpoints(p, see, &seen);
 	assert_int_equal(seen.count, 2);
 	assert_int_equal(seen.writer.access_scope, APUS_SCOPE_TOPIC);
@@ -136,7 +138,10 @@ static void test_misuse(void **state)
 	struct apus_shape v = {.color = "RED", .x = 1};
 	struct apus_publisher *pub, *plain;
 	struct apus_subscriber *sub;
-	struct apus_endpoint_options wo = {.topic = "G", .type = &apus_shape_type}, ro = wo;
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "G", .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "G", .type = &apus_shape_type};
 	struct apus_qos wq, rq;
 	struct apus_writer *w;
 	struct apus_reader *r, *list[2];
@@ -159,8 +164,8 @@ static void test_misuse(void **state)
 	wo.qos = &wq;
 	ro.subscriber = sub;
 	ro.qos = &rq;
-	assert_int_equal(apus_writer_create(p, &wo, &w), 0);
-	assert_int_equal(apus_reader_create(p, &ro, &r), 0);
+	assert_int_equal(apus_writer_new(p, &wo, &w), 0);
+	assert_int_equal(apus_reader_new(p, &ro, &r), 0);
 	assert_int_equal(apus_writer_wait_matched(w, 1, INT64_C(5000000000)), 0);
 	assert_int_equal(apus_subscriber_end_access(sub), APUS_EINVAL);
 	assert_non_null(strstr(apus_last_error(APUS_EINVAL), "no access is open"));
@@ -193,7 +198,7 @@ static void test_misuse(void **state)
 	assert_int_equal(apus_publisher_end_coherent(pub), 0);
 	for (int n; (n = take_all(p, r)) > 0;)
 		assert_int_equal(n, 1); /* at most the end of the instance */
-	assert_int_equal(apus_writer_create(p, &wo, &w), 0);
+	assert_int_equal(apus_writer_new(p, &wo, &w), 0);
 	assert_int_equal(apus_writer_wait_matched(w, 1, INT64_C(5000000000)), 0);
 	assert_int_equal(apus_write(w, &v), 0);
 	assert_int_equal(take_all(p, r), 1);
@@ -215,8 +220,8 @@ static void a_writer_that_discards_held_samples_warns(void **state)
 {
 	struct apus_participant *p = participant("135");
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {
-		.topic = "H", .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options options = {
+		.size = sizeof(options), .topic = "H", .type = &apus_shape_type, .qos = &qos};
 	struct apus_writer *w;
 	int warnings = 0;
 
@@ -224,7 +229,7 @@ static void a_writer_that_discards_held_samples_warns(void **state)
 	apus_qos_writer_default(&qos);
 	qos.history = APUS_KEEP_ALL;
 	assert_int_equal(apus_publisher_create(p, NULL, &options.publisher), 0);
-	assert_int_equal(apus_writer_create(p, &options, &w), 0);
+	assert_int_equal(apus_writer_new(p, &options, &w), 0);
 	assert_int_equal(apus_set_log_handler(count_warnings, &warnings, APUS_LOG_WARNING), 0);
 	assert_int_equal(apus_publisher_suspend(options.publisher), 0);
 	assert_int_equal(apus_write(w, &(struct apus_shape){.color = "RED"}), 0);

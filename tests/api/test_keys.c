@@ -57,7 +57,10 @@ static struct item item_of(uint32_t number, uint32_t instance, uint32_t key_byte
 static void open_ends(enum route route, int representation, int32_t of_writer, int32_t of_reader)
 {
 	struct apus_qos q;
-	struct apus_endpoint_options o = {.topic = "Keys", .type = &item_type, .qos = &q};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "Keys", .type = &item_type, .qos = &q};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "Keys", .type = &item_type, .qos = &q};
 
 	route_open(&p, route, 9, NULL);
 	apus_qos_writer_default(&q);
@@ -65,12 +68,12 @@ static void open_ends(enum route route, int representation, int32_t of_writer, i
 		q.max_instances = of_writer;
 	q.representation_count = 1;
 	q.representations[0] = (int16_t)representation;
-	assert_int_equal(apus_writer_create(p.w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(p.w, &wo, &w), 0);
 	apus_qos_reader_default(&q);
 	if (of_reader)
 		q.max_instances = of_reader;
 	q.reliability = APUS_RELIABLE;
-	assert_int_equal(apus_reader_create(p.r, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p.r, &ro, &r), 0);
 	route_match(&p, w, 1, r, 1);
 	route_settle(&p);
 }
@@ -145,7 +148,10 @@ static void the_writer_keeps_one_of_each(void **state)
 {
 	const struct apus_type *keys[] = {&apus_type_uint32, &apus_type_uint64};
 	struct apus_qos q;
-	struct apus_endpoint_options o = {.topic = "Kept", .type = &item_type, .qos = &q};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "Kept", .type = &item_type, .qos = &q};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "Kept", .type = &item_type, .qos = &q};
 
 	(void)state;
 	for (size_t k = 0; k < 2; k++) {
@@ -153,11 +159,11 @@ static void the_writer_keeps_one_of_each(void **state)
 		route_open(&p, ROUTE_UDP, 9, NULL);
 		apus_qos_writer_default(&q);
 		q.durability = APUS_TRANSIENT_LOCAL;
-		assert_int_equal(apus_writer_create(p.w, &o, &w), 0);
+		assert_int_equal(apus_writer_new(p.w, &wo, &w), 0);
 		apus_qos_reader_default(&q);
 		q.reliability = APUS_RELIABLE;
 		q.durability = APUS_TRANSIENT_LOCAL;
-		assert_int_equal(apus_reader_create(p.r, &o, &r), 0);
+		assert_int_equal(apus_reader_new(p.r, &ro, &r), 0);
 		route_match(&p, w, 1, r, 1);
 		route_settle(&p);
 		for (uint32_t n = 0; n < 10 * INSTANCES; n++) {
@@ -166,7 +172,7 @@ static void the_writer_keeps_one_of_each(void **state)
 			assert_int_equal(apus_write(w, &item), 0);
 		}
 		assert_true(route_writer_stat(w, "writer.express") > 5 * INSTANCES);
-		assert_int_equal(apus_reader_create(p.r, &o, &r), 0);
+		assert_int_equal(apus_reader_new(p.r, &ro, &r), 0);
 		route_match(&p, w, 2, r, 1);
 		for (uint32_t n = 9 * INSTANCES; n < 10 * INSTANCES; n++) {
 			struct item item = item_of(n, n % INSTANCES, keys[k]->size_bytes);

@@ -59,19 +59,21 @@ static struct apus_qos qos_of(bool is_writer, bool reliable)
 
 static struct apus_reader *make_reader(struct apus_participant *of, struct apus_qos *qos)
 {
-	struct apus_endpoint_options o = {.topic = "Large", .type = &large_type, .qos = qos};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = "Large", .type = &large_type, .qos = qos};
 	struct apus_reader *r = NULL;
 
-	assert_int_equal(apus_reader_create(of, &o, &r), 0);
+	assert_int_equal(apus_reader_new(of, &o, &r), 0);
 	return r;
 }
 
 static void begin(enum route route, struct apus_qos *qos)
 {
-	struct apus_endpoint_options o = {.topic = "Large", .type = &large_type, .qos = qos};
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = "Large", .type = &large_type, .qos = qos};
 
 	route_open(&p, route, 103, settings);
-	assert_int_equal(apus_writer_create(p.w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(p.w, &o, &w), 0);
 }
 
 static uint8_t byte_of(uint32_t number, uint32_t place)

@@ -30,23 +30,27 @@ static void qos_of(struct apus_qos *qos, bool is_writer, uint32_t max_samples)
 static int make_writer(struct fixture *f, uint32_t loans)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {
-		.topic = "Blocks", .type = &block_type, .qos = &qos, .loans = loans};
+	struct apus_writer_options o = {.size = sizeof(o),
+					.topic = "Blocks",
+					.type = &block_type,
+					.qos = &qos,
+					.loans = loans};
 
 	qos_of(&qos, true, 8);
-	return apus_writer_create(f->p.w, &o, &f->w);
+	return apus_writer_new(f->p.w, &o, &f->w);
 }
 
 static void begin(struct fixture *f, enum route route, const char *const *settings)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = "Blocks", .type = &block_type, .qos = &qos};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = "Blocks", .type = &block_type, .qos = &qos};
 
 	route_open(&f->p, route, 112, settings);
 	assert_int_equal(make_writer(f, 2), 0);
 	qos_of(&qos, false, 64);
 	o.worker_idx = f->p.worker_idx;
-	assert_int_equal(apus_reader_create(f->p.r, &o, &f->r), 0);
+	assert_int_equal(apus_reader_new(f->p.r, &o, &f->r), 0);
 	route_match(&f->p, f->w, 1, f->r, 1);
 }
 
@@ -182,18 +186,17 @@ static void test_refused_stays_lent(void **state)
 
 static void test_refusals(void **state)
 {
-	struct apus_endpoint_options o = {.topic = "Shapes", .type = &apus_shape_type, .loans = 1};
-	struct apus_reader *r;
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = "Shapes", .type = &apus_shape_type, .loans = 1};
 	struct apus_writer *w;
 	struct fixture f;
 	void *sample;
 
 	(void)state;
 	begin(&f, ROUTE_SAME, NULL);
-	assert_int_equal(apus_writer_create(f.p.w, &o, &w), APUS_ENOTSUP);
-	assert_int_equal(apus_reader_create(f.p.w, &o, &r), APUS_EINVAL);
+	assert_int_equal(apus_writer_new(f.p.w, &o, &w), APUS_ENOTSUP);
 	o.loans = 0;
-	assert_int_equal(apus_writer_create(f.p.w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(f.p.w, &o, &w), 0);
 	assert_int_equal(apus_loan(w, &sample), APUS_ENOTSUP);
 	assert_int_equal(make_writer(&f, 65537), APUS_EINVAL);
 	assert_int_equal(make_writer(&f, 0), 0);
@@ -289,7 +292,8 @@ static void test_reader_goes(void **state)
 {
 	static const char *const settings[] = {"shm.slots", "16", "shm.readers", "2", NULL};
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = "Blocks", .type = &block_type, .qos = &qos};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = "Blocks", .type = &block_type, .qos = &qos};
 	struct apus_sample s[8];
 	struct fixture f;
 
@@ -306,7 +310,7 @@ static void test_reader_goes(void **state)
 		apus_reader_destroy(f.r);
 		route_match(&f.p, f.w, 0, NULL, 0);
 		route_settle(&f.p);
-		assert_int_equal(apus_reader_create(f.p.r, &o, &f.r), 0);
+		assert_int_equal(apus_reader_new(f.p.r, &o, &f.r), 0);
 		route_match(&f.p, f.w, 1, f.r, 1);
 	}
 	route_close(&f.p);
@@ -363,7 +367,10 @@ static void test_filter(void **state)
 static void test_types_have_to_fit(void **state)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = "Blocks", .type = &block_type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "Blocks", .type = &block_type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "Blocks", .type = &block_type, .qos = &qos};
 	struct apus_reader *r;
 	struct fixture f;
 
@@ -371,16 +378,16 @@ static void test_types_have_to_fit(void **state)
 	begin(&f, ROUTE_UDP, NULL);
 	qos_of(&qos, false, 4);
 	qos.max_sample_bytes = sizeof(struct block) + 3;
-	assert_int_equal(apus_reader_create(f.p.r, &o, &r), APUS_ELIMIT);
+	assert_int_equal(apus_reader_new(f.p.r, &ro, &r), APUS_ELIMIT);
 	qos.max_sample_bytes++;
-	assert_int_equal(apus_reader_create(f.p.r, &o, &r), 0);
+	assert_int_equal(apus_reader_new(f.p.r, &ro, &r), 0);
 	qos_of(&qos, true, 4);
 	qos.max_sample_bytes = sizeof(struct block) + 3;
-	assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), APUS_ELIMIT);
-	o.loans = 1;
-	assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), APUS_ELIMIT);
+	assert_int_equal(apus_writer_new(f.p.w, &wo, &f.w), APUS_ELIMIT);
+	wo.loans = 1;
+	assert_int_equal(apus_writer_new(f.p.w, &wo, &f.w), APUS_ELIMIT);
 	qos.max_sample_bytes++;
-	assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
+	assert_int_equal(apus_writer_new(f.p.w, &wo, &f.w), 0);
 	route_close(&f.p);
 }
 
@@ -388,7 +395,10 @@ static void test_types_have_to_fit(void **state)
 static void too_large_is_lost(enum route route)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = "Shapes", .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "Shapes", .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "Shapes", .type = &apus_shape_type, .qos = &qos};
 	const struct apus_shape large = {"A LONG COLOUR", 1, 2, 3}, small = {"RED", 1, 2, 3};
 	struct apus_lost_status lost;
 	struct apus_sample s[4];
@@ -396,10 +406,10 @@ static void too_large_is_lost(enum route route)
 
 	route_open(&f.p, route, 112, NULL);
 	qos_of(&qos, true, 8);
-	assert_int_equal(apus_writer_create(f.p.w, &o, &f.w), 0);
+	assert_int_equal(apus_writer_new(f.p.w, &wo, &f.w), 0);
 	qos_of(&qos, false, 8);
 	qos.max_sample_bytes = 24;
-	assert_int_equal(apus_reader_create(f.p.r, &o, &f.r), 0);
+	assert_int_equal(apus_reader_new(f.p.r, &ro, &f.r), 0);
 	route_match(&f.p, f.w, 1, f.r, 1);
 	assert_int_equal(apus_write(f.w, &large), 0);
 	assert_int_equal(apus_write(f.w, &small), 0);

@@ -88,7 +88,10 @@ static const char *choose(struct model *m, int kind, char text[160])
 static void open_all(const char *domain, bool reliable, uint32_t batch_bytes)
 {
 	struct apus_config *c = apus_config_create();
-	struct apus_endpoint_options o = {.topic = "A", .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "A", .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "A", .type = &apus_shape_type};
 	struct apus_qos q;
 	char why[256] = "", text[160];
 
@@ -104,12 +107,12 @@ static void open_all(const char *domain, bool reliable, uint32_t batch_bytes)
 	q.max_matches = READERS + 4;
 	q.batch_bytes = batch_bytes;
 	q.batch_delay_ns = batch_bytes ? APUS_INFINITE_NS : 0;
-	o.qos = &q;
-	assert_int_equal(apus_writer_create(p, &o, &w), 0);
+	wo.qos = &q;
+	assert_int_equal(apus_writer_new(p, &wo, &w), 0);
 	apus_qos_reader_default(&q);
 	q.reliability = reliable ? APUS_RELIABLE : APUS_BEST_EFFORT;
 	q.history = APUS_KEEP_ALL;
-	o.qos = &q;
+	ro.qos = &q;
 	memset(models, 0, sizeof(models));
 	for (int i = 0; i < READERS; i++) {
 		struct model *m = &models[i];
@@ -117,8 +120,8 @@ static void open_all(const char *domain, bool reliable, uint32_t batch_bytes)
 		m->small = reliable && i % 5 == 4;
 		q.max_samples = q.max_samples_per_instance = m->small ? 4 : QUEUE;
 		q.max_instances = 4;
-		o.filter_expression = choose(m, i % 5, text);
-		assert_int_equal(apus_reader_create(p, &o, &m->reader), 0);
+		ro.filter_expression = choose(m, i % 5, text);
+		assert_int_equal(apus_reader_new(p, &ro, &m->reader), 0);
 	}
 	assert_int_equal(apus_writer_wait_matched(w, READERS, SEC), 0);
 	for (int i = 0; i < READERS; i++)

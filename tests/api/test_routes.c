@@ -73,25 +73,29 @@ static void settle(struct run *c)
 /* A writer as wq says; the next one, too. */
 static struct apus_writer *writer(struct run *c)
 {
-	struct apus_endpoint_options o = {
-		.topic = c->topic, .type = &item_type, .qos = &c->wq, .publisher = c->publisher};
+	struct apus_writer_options o = {.size = sizeof(o),
+					.topic = c->topic,
+					.type = &item_type,
+					.qos = &c->wq,
+					.publisher = c->publisher};
 	struct apus_writer **w = &c->w[c->writers++];
 
-	assert_int_equal(apus_writer_create(c->p.w, &o, w), 0);
+	assert_int_equal(apus_writer_new(c->p.w, &o, w), 0);
 	return *w;
 }
 
 static struct apus_reader *reader(struct run *c)
 {
-	struct apus_endpoint_options o = {.topic = c->topic,
-					  .type = &item_type,
-					  .qos = &c->rq,
-					  .worker_idx = c->p.worker_idx,
-					  .subscriber = c->subscriber,
-					  .filter_expression = c->filter};
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = c->topic,
+					.type = &item_type,
+					.qos = &c->rq,
+					.worker_idx = c->p.worker_idx,
+					.subscriber = c->subscriber,
+					.filter_expression = c->filter};
 	struct apus_reader **r = &c->r[c->readers++];
 
-	assert_int_equal(apus_reader_create(c->p.r, &o, r), 0);
+	assert_int_equal(apus_reader_new(c->p.r, &o, r), 0);
 	return *r;
 }
 
@@ -109,12 +113,13 @@ static void matched(struct run *c)
  * later. */
 static void announced(struct run *c)
 {
-	struct apus_endpoint_options o = {.topic = "Later", .type = &item_type};
+	struct apus_writer_options wo = {.size = sizeof(wo), .topic = "Later", .type = &item_type};
+	struct apus_reader_options ro = {.size = sizeof(ro), .topic = "Later", .type = &item_type};
 	struct apus_writer *w;
 	struct apus_reader *r;
 
-	assert_int_equal(apus_reader_create(c->p.r, &o, &r), 0);
-	assert_int_equal(apus_writer_create(c->p.w, &o, &w), 0);
+	assert_int_equal(apus_reader_new(c->p.r, &ro, &r), 0);
+	assert_int_equal(apus_writer_new(c->p.w, &wo, &w), 0);
 	route_match(&c->p, w, 1, r, 1);
 	apus_reader_destroy(r);
 	route_match(&c->p, w, 0, NULL, 0);

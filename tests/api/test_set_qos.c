@@ -91,8 +91,14 @@ struct ends {
 static struct ends begin(const char *topic, void (*change)(struct apus_qos *, bool is_writer))
 {
 	struct ends e;
-	struct apus_endpoint_options o = {
-		.topic = own(topic), .type = &apus_shape_type, .qos = &e.offers};
+	struct apus_writer_options wo = {.size = sizeof(wo),
+					 .topic = own(topic),
+					 .type = &apus_shape_type,
+					 .qos = &e.offers};
+	struct apus_reader_options ro = {.size = sizeof(ro),
+					 .topic = own(topic),
+					 .type = &apus_shape_type,
+					 .qos = &e.offers};
 
 	apus_qos_writer_default(&e.offers);
 	apus_qos_reader_default(&e.requests);
@@ -102,9 +108,9 @@ static struct ends begin(const char *topic, void (*change)(struct apus_qos *, bo
 		change(&e.offers, true);
 		change(&e.requests, false);
 	}
-	assert_int_equal(apus_writer_create(a, &o, &e.w), 0);
-	o.qos = &e.requests;
-	assert_int_equal(apus_reader_create(b, &o, &e.r), 0);
+	assert_int_equal(apus_writer_new(a, &wo, &e.w), 0);
+	ro.qos = &e.requests;
+	assert_int_equal(apus_reader_new(b, &ro, &e.r), 0);
 	return e;
 }
 
@@ -421,8 +427,10 @@ static void exclusive(struct apus_qos *qos, bool is_writer)
 static void strength_from_end_to_end(void **state)
 {
 	struct ends e = begin("Strength", exclusive);
-	struct apus_endpoint_options o = {
-		.topic = own("Strength"), .type = &apus_shape_type, .qos = &e.offers};
+	struct apus_writer_options o = {.size = sizeof(o),
+					.topic = own("Strength"),
+					.type = &apus_shape_type,
+					.qos = &e.offers};
 	struct apus_qos qos = e.offers;
 	struct apus_writer *other;
 	int x = -1;
@@ -430,7 +438,7 @@ static void strength_from_end_to_end(void **state)
 	(void)state;
 	qos.strength = 0;
 	o.qos = &qos;
-	assert_int_equal(apus_writer_create(a, &o, &other), 0);
+	assert_int_equal(apus_writer_new(a, &o, &other), 0);
 	UNTIL(apus_writer_matched(e.w) == 1 && apus_writer_matched(other) == 1 &&
 	      apus_reader_matched(e.r) == 2);
 	put(other, "RED", 1);

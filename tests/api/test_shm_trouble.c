@@ -29,19 +29,21 @@ static const struct block sample;
 static int set_up(void **state)
 {
 	const char *const settings[] = {"shm.readers", *state ? *state : "8", NULL};
-	struct apus_endpoint_options o = {
-		.topic = "Trouble", .type = &block_type, .qos = &writer_qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "Trouble", .type = &block_type, .qos = &writer_qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "Trouble", .type = &block_type, .qos = &writer_qos};
 	struct apus_qos q;
 
 	route_open(&pair, ROUTE_SHM, 11, settings);
 	apus_qos_writer_default(&writer_qos);
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
 	apus_qos_reader_default(&q);
 	q.reliability = APUS_RELIABLE;
 	q.history = APUS_KEEP_ALL;
 	q.max_samples = q.max_samples_per_instance = 256;
-	o.qos = &q;
-	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+	ro.qos = &q;
+	assert_int_equal(apus_reader_new(pair.r, &ro, &reader), 0);
 	route_match(&pair, writer, 1, reader, 1);
 	return 0;
 }
@@ -141,7 +143,7 @@ static void test_writer_leaves_a_full_ring(void **state)
 /* Somebody has cleaned the directory: a later reader cannot answer the writer's offer. */
 static void test_writer_has_no_name(void **state)
 {
-	struct apus_endpoint_options o = {.topic = "Trouble", .type = &block_type};
+	struct apus_reader_options o = {.size = sizeof(o), .topic = "Trouble", .type = &block_type};
 	char path[256];
 
 	(void)state;
@@ -149,7 +151,7 @@ static void test_writer_has_no_name(void **state)
 	snprintf(path, sizeof(path), "%s/%s", pair.directory, pair.w->shm->name);
 	assert_int_equal(unlink(path), 0);
 	pair.r = route_participant(&pair, 11, NULL);
-	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &o, &reader), 0);
 	await_flow();
 }
 
@@ -193,10 +195,11 @@ static uint64_t shared_matches(const struct apus_participant *p)
 
 static void match_on(const char *topic)
 {
-	struct apus_endpoint_options o = {.topic = topic, .type = &block_type};
+	struct apus_writer_options wo = {.size = sizeof(wo), .topic = topic, .type = &block_type};
+	struct apus_reader_options ro = {.size = sizeof(ro), .topic = topic, .type = &block_type};
 
-	assert_int_equal(apus_writer_create(pair.w, &o, &writer), 0);
-	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+	assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
+	assert_int_equal(apus_reader_new(pair.r, &ro, &reader), 0);
 	route_match(&pair, writer, 1, reader, 1);
 }
 
@@ -407,12 +410,12 @@ static void test_one_peer_too_many(void **state)
 
 static void test_lone_record_is_not_held(void **state)
 {
-	struct apus_endpoint_options o = {.topic = "Lone", .type = &block_type};
+	struct apus_reader_options o = {.size = sizeof(o), .topic = "Lone", .type = &block_type};
 	const struct apus_dp_writer *w = pair.r->builtin->pairs[APUS_CTL_SUBSCRIPTIONS].writer;
 	apus_seq held;
 
 	(void)state;
-	assert_int_equal(apus_reader_create(pair.r, &o, &reader), 0);
+	assert_int_equal(apus_reader_new(pair.r, &o, &reader), 0);
 	apus_dp_worker_take_turn(pair.r->control);
 	held = w->seq.last - w->seq.sent;
 	apus_dp_worker_end_turn(pair.r->control);

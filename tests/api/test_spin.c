@@ -136,9 +136,10 @@ static void test_spinning(void **state)
 	static const char *const polls[] = {"worker.mode", "spawned", "worker.idle", "poll", NULL};
 	struct sigaction action = {.sa_sigaction = on_trap, .sa_flags = SA_SIGINFO};
 	struct apus_qos wq, rq;
-	struct apus_endpoint_options w = {
-		.topic = "Spin", .type = &block_type, .qos = &wq, .loans = 1};
-	struct apus_endpoint_options r = {.topic = "Spin", .type = &block_type, .qos = &rq};
+	struct apus_writer_options w = {
+		.size = sizeof(w), .topic = "Spin", .type = &block_type, .qos = &wq, .loans = 1};
+	struct apus_reader_options r = {
+		.size = sizeof(r), .topic = "Spin", .type = &block_type, .qos = &rq};
 	struct route_pair p;
 	pthread_t thread;
 
@@ -153,8 +154,8 @@ static void test_spinning(void **state)
 	snprintf(p.directory, sizeof(p.directory), "/tmp/apus-test-route-%d", (int)getpid());
 	p.w = route_participant(&p, 112, NULL);
 	p.r = route_participant(&p, 112, polls);
-	assert_int_equal(apus_writer_create(p.w, &w, &writer), 0);
-	assert_int_equal(apus_reader_create(p.r, &r, &reader), 0);
+	assert_int_equal(apus_writer_new(p.w, &w, &writer), 0);
+	assert_int_equal(apus_reader_new(p.r, &r, &reader), 0);
 	assert_int_equal(apus_writer_wait_matched(writer, 1, 60 * SEC), 0);
 	assert_int_equal(apus_reader_wait_matched(reader, 1, 60 * SEC), 0);
 	assert_int_equal(sigaction(SIGSYS, &action, NULL), 0);

@@ -110,7 +110,10 @@ static void seen_by_others(void **state)
 	const struct timespec nap = {0, 20000000};
 	struct apus_participant *p = participant();
 	char topic[64];
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = &apus_shape_type};
 	struct apus_shape shape = {.color = "RED"};
 	struct apus_writer *w;
 	struct apus_reader *r;
@@ -121,8 +124,8 @@ static void seen_by_others(void **state)
 
 	(void)state;
 	snprintf(topic, sizeof(topic), "Stats-%d", (int)getpid());
-	assert_int_equal(apus_writer_create(p, &o, &w), 0);
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	assert_int_equal(apus_writer_new(p, &wo, &w), 0);
+	assert_int_equal(apus_reader_new(p, &ro, &r), 0);
 	assert_int_equal(apus_writer_wait_matched(w, 1, INT64_C(20000000000)), 0);
 	assert_int_equal(apus_reader_wait_matched(r, 1, INT64_C(20000000000)), 0);
 	assert_int_equal(apus_write(w, &shape), 0);

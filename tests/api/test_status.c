@@ -91,22 +91,22 @@ static const char *own(const char *topic)
 static struct apus_writer *writer(struct apus_participant *p, const char *topic,
 				  const struct apus_qos *qos)
 {
-	struct apus_endpoint_options o = {
-		.topic = own(topic), .type = &apus_shape_type, .qos = qos};
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = own(topic), .type = &apus_shape_type, .qos = qos};
 	struct apus_writer *w = NULL;
 
-	assert_int_equal(apus_writer_create(p, &o, &w), 0);
+	assert_int_equal(apus_writer_new(p, &o, &w), 0);
 	return w;
 }
 
 static struct apus_reader *reader(struct apus_participant *p, const char *topic,
 				  const struct apus_qos *qos)
 {
-	struct apus_endpoint_options o = {
-		.topic = own(topic), .type = &apus_shape_type, .qos = qos};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = own(topic), .type = &apus_shape_type, .qos = qos};
 	struct apus_reader *r = NULL;
 
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p, &o, &r), 0);
 	return r;
 }
 
@@ -161,7 +161,8 @@ static void incompatible_and_inconsistent(void **state)
 	struct apus_observer o = {0};
 	struct apus_incompatible_status s;
 	struct apus_inconsistent_status n;
-	struct apus_endpoint_options other = {.topic = own("Strict"), .type = &apus_blob_type};
+	struct apus_reader_options other = {
+		.size = sizeof(other), .topic = own("Strict"), .type = &apus_blob_type};
 	struct apus_writer *w;
 	struct apus_reader *r;
 
@@ -182,7 +183,7 @@ static void incompatible_and_inconsistent(void **state)
 	assert_int_equal(s.last_policy, APUS_POLICY_RELIABILITY);
 	apus_reader_destroy(r);
 	/* Another type: an inconsistent topic, and no incompatible QoS. */
-	assert_int_equal(apus_reader_create(p->b, &other, &r), 0);
+	assert_int_equal(apus_reader_new(p->b, &other, &r), 0);
 	UNTIL(p, apus_writer_status_changes(w, &o, 0));
 	assert_int_equal(apus_writer_inconsistent_status(w, &o, &n), 1);
 	assert_int_equal(n.total, 1);
@@ -294,7 +295,8 @@ static void within_one_participant(void **state)
 	struct apus_qos wanted, offered;
 	struct apus_incompatible_status s;
 	struct apus_inconsistent_status n;
-	struct apus_endpoint_options other = {.topic = own("Within"), .type = &apus_blob_type};
+	struct apus_reader_options other = {
+		.size = sizeof(other), .topic = own("Within"), .type = &apus_blob_type};
 	struct apus_reader *r, *blob;
 	struct apus_writer *w;
 
@@ -317,7 +319,7 @@ static void within_one_participant(void **state)
 	assert_int_equal(s.total, 1);
 	assert_int_equal(apus_writer_inconsistent_status(w, NULL, &n), 0);
 	other.topic = own("Within");
-	assert_int_equal(apus_reader_create(p->a, &other, &blob), 0);
+	assert_int_equal(apus_reader_new(p->a, &other, &blob), 0);
 	UNTIL(p, apus_writer_inconsistent_status(w, NULL, &n) == 1);
 	assert_int_equal(n.total, 1);
 	UNTIL(p, apus_reader_inconsistent_status(blob, NULL, &n) == 1 && n.total == 2);

@@ -158,8 +158,10 @@ static void runs_are_received_as_single_samples_are(void **state)
 	for (int variant = 0; variant < 32; variant++) {
 		const char topic[] = {'R', (char)('a' + variant / 8), (char)('a' + variant % 8), 0};
 		struct apus_qos qos;
-		struct apus_endpoint_options o = {
-			.topic = topic, .type = &apus_shape_type, .qos = &qos};
+		struct apus_writer_options wo = {
+			.size = sizeof(wo), .topic = topic, .type = &apus_shape_type, .qos = &qos};
+		struct apus_reader_options ro = {
+			.size = sizeof(ro), .topic = topic, .type = &apus_shape_type, .qos = &qos};
 		struct apus_writer *w[2];
 		struct apus_reader *r[2];
 
@@ -169,15 +171,15 @@ static void runs_are_received_as_single_samples_are(void **state)
 		qos.deadline_ns = 1000 * SEC;
 		qos.destination_order = APUS_BY_SOURCE;
 		for (int k = 0; k < 2; k++)
-			assert_int_equal(apus_writer_create(p.w, &o, &w[k]), 0);
-		o.filter_expression = variant & 4 ? "x > 1" : NULL;
+			assert_int_equal(apus_writer_new(p.w, &wo, &w[k]), 0);
+		ro.filter_expression = variant & 4 ? "x > 1" : NULL;
 		if (variant & 8)
 			qos.max_samples = 6;
 		if (variant & 16)
 			qos.lifespan_ns = 1000 * SEC;
 		qos.destination_order = APUS_BY_RECEPTION;
 		for (int k = 0; k < 2; k++, qos.destination_order = APUS_BY_SOURCE)
-			assert_int_equal(apus_reader_create(p.r, &o, &r[k]), 0);
+			assert_int_equal(apus_reader_new(p.r, &ro, &r[k]), 0);
 		for (int k = 0; k < 2; k++)
 			route_match(&p, w[k], 2, r[k], 2);
 		compare_bursts(w, r, variant & 16);

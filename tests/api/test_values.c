@@ -92,9 +92,12 @@ static struct pair connect(const struct apus_type *wt, const struct apus_type *r
 {
 	struct pair p = {.a = participant(), .b = participant()};
 	struct apus_qos wq, rq;
-	struct apus_endpoint_options wo = {.topic = "V", .type = wt, .qos = &wq};
-	struct apus_endpoint_options ro = {
-		.topic = "V", .type = rt, .qos = &rq, .value_bytes = value_bytes};
+	struct apus_writer_options wo = {.size = sizeof(wo), .topic = "V", .type = wt, .qos = &wq};
+	struct apus_reader_options ro = {.size = sizeof(ro),
+					 .topic = "V",
+					 .type = rt,
+					 .qos = &rq,
+					 .value_bytes = value_bytes};
 
 	apus_qos_writer_default(&wq);
 	apus_qos_reader_default(&rq);
@@ -105,8 +108,8 @@ static struct pair connect(const struct apus_type *wt, const struct apus_type *r
 	wq.max_sample_bytes = rq.max_sample_bytes = BIG_BYTES + 1024;
 	wq.max_blocking_ns = 5 * SECOND_NS;
 	rq.reliability = APUS_RELIABLE;
-	assert_int_equal(apus_writer_create(p.a, &wo, &p.w), 0);
-	assert_int_equal(apus_reader_create(p.b, &ro, &p.r), 0);
+	assert_int_equal(apus_writer_new(p.a, &wo, &p.w), 0);
+	assert_int_equal(apus_reader_new(p.b, &ro, &p.r), 0);
 	assert_int_equal(apus_writer_wait_matched(p.w, 1, 5 * SECOND_NS), 0);
 	assert_int_equal(apus_reader_wait_matched(p.r, 1, 5 * SECOND_NS), 0);
 	return p;
@@ -318,13 +321,12 @@ static void test_representation_of_payload(void **state)
 static void test_refused_arguments(void **state)
 {
 	struct apus_participant *p = participant();
-	struct apus_endpoint_options o = {.topic = "V", .type = &apus_shape_type, .value_bytes = 1};
-	struct apus_writer *w;
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = "V", .type = &apus_shape_type, .value_bytes = 1};
 	struct apus_reader *r;
 
 	(void)state;
-	assert_int_equal(apus_writer_create(p, &o, &w), APUS_EINVAL); /* it would have no effect */
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p, &o, &r), 0);
 	assert_int_equal(apus_take_next(r, NULL, NULL, NULL), APUS_EINVAL);
 	assert_int_equal(apus_read_next(r, NULL, NULL, NULL), APUS_EINVAL);
 	assert_int_equal(apus_sample_value(r, NULL, &shape), APUS_EINVAL);

@@ -52,17 +52,20 @@ static struct ends ends(const char *mode)
 {
 	struct apus_qos qos;
 	char topic[64]; /* somebody else may run the same test on this machine */
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = &apus_shape_type, .qos = &qos};
 	struct ends e = {.p = participant(mode)};
 
 	snprintf(topic, sizeof(topic), "Wait-%d", (int)getpid());
 
 	apus_qos_writer_default(&qos);
-	assert_int_equal(apus_writer_create(e.p, &o, &e.w), 0);
+	assert_int_equal(apus_writer_new(e.p, &wo, &e.w), 0);
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
 	qos.depth = 8;
-	assert_int_equal(apus_reader_create(e.p, &o, &e.r), 0);
+	assert_int_equal(apus_reader_new(e.p, &ro, &e.r), 0);
 	assert_int_equal(apus_writer_wait_matched(e.w, 1, PATIENCE), 0);
 	assert_int_equal(apus_reader_wait_matched(e.r, 1, PATIENCE), 0);
 	return e;
@@ -305,8 +308,8 @@ static void no_wake_up_is_lost(void **state)
 static void a_wait_drives_the_workers_that_remain(void **state)
 {
 	struct ends e = ends("spawned");
-	const struct apus_endpoint_options o = {.topic = apus_writer_topic(e.w),
-						.type = &apus_shape_type};
+	const struct apus_reader_options o = {
+		.size = sizeof(o), .topic = apus_writer_topic(e.w), .type = &apus_shape_type};
 	struct apus_participant *p[] = {participant("driven"), participant("driven")};
 	struct apus_condition *c[4], *out[4];
 	struct apus_reader *r[4];
@@ -315,7 +318,7 @@ static void a_wait_drives_the_workers_that_remain(void **state)
 	(void)state;
 	assert_int_equal(apus_waitset_create(&ws), 0);
 	for (int i = 0; i < 4; i++) {
-		assert_int_equal(apus_reader_create(p[i > 0], &o, &r[i]), 0);
+		assert_int_equal(apus_reader_new(p[i > 0], &o, &r[i]), 0);
 		assert_int_equal(apus_reader_read_condition(r[i], NULL, &c[i]), 0);
 		assert_int_equal(apus_waitset_attach(ws, c[i]), 0);
 	}

@@ -57,25 +57,25 @@ static const char *own(const char *topic)
 static struct apus_writer *writer(struct apus_participant *p, const char *topic,
 				  const struct apus_qos *qos)
 {
-	struct apus_endpoint_options o = {
-		.topic = own(topic), .type = &apus_shape_type, .qos = qos};
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = own(topic), .type = &apus_shape_type, .qos = qos};
 	struct apus_writer *w = NULL;
 
-	assert_int_equal(apus_writer_create(p, &o, &w), 0);
+	assert_int_equal(apus_writer_new(p, &o, &w), 0);
 	return w;
 }
 
 static struct apus_reader *reader(struct apus_participant *p, const char *topic, uint32_t depth)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {
-		.topic = own(topic), .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = own(topic), .type = &apus_shape_type, .qos = &qos};
 	struct apus_reader *r = NULL;
 
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
 	qos.depth = depth;
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p, &o, &r), 0);
 	return r;
 }
 
@@ -604,8 +604,10 @@ static void a_driven_worker_sleeps_on_its_descriptor(void **state)
 				  .on_requested_deadline_missed = on_missed,
 				  .on_liveliness_changed = on_liveliness};
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {
-		.topic = own("Sleeps"), .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = own("Sleeps"), .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = own("Sleeps"), .type = &apus_shape_type, .qos = &qos};
 	struct apus_observer seen = {0};
 	struct pollfd quiet = {.events = POLLIN};
 	struct apus_reader *r;
@@ -618,13 +620,13 @@ static void a_driven_worker_sleeps_on_its_descriptor(void **state)
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
 	qos.deadline_ns = 50 * MS;
-	assert_int_equal(apus_reader_create(a, &o, &r), 0);
+	assert_int_equal(apus_reader_new(a, &ro, &r), 0);
 	assert_int_equal(apus_reader_set_listener(r, &l), 0);
 	apus_qos_writer_default(&qos);
 	qos.deadline_ns = 50 * MS;
 	qos.liveliness = APUS_MANUAL_BY_TOPIC;
 	qos.lease_ns = 100 * MS;
-	assert_int_equal(apus_writer_create(b, &o, &w), 0);
+	assert_int_equal(apus_writer_new(b, &wo, &w), 0);
 	UNTIL_TOLD(&t, a, t.matched); /* control alone knows */
 	quiet.fd = apus_worker_fd(a, 0);
 	while (apus_writer_matched(w) == 0) /* its answer to the writer takes a few more polls */

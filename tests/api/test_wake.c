@@ -35,16 +35,19 @@ static struct apus_participant *participant(void)
 static void test_publication_during_a_turn_wakes(void **state)
 {
 	struct apus_participant *a = participant(), *b = participant();
-	struct apus_endpoint_options o = {.topic = "Wake", .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "Wake", .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "Wake", .type = &apus_shape_type};
 	struct pollfd wake = {.fd = a->workers[0]->wake_fd, .events = POLLIN};
 	struct apus_reader *r;
 	struct apus_writer *w;
 	uint64_t count;
 
 	(void)state;
-	assert_int_equal(apus_reader_create(a, &o, &r), 0);
+	assert_int_equal(apus_reader_new(a, &ro, &r), 0);
 	apus_dp_worker_take_turn(a->workers[0]);
-	assert_int_equal(apus_writer_create(b, &o, &w), 0);
+	assert_int_equal(apus_writer_new(b, &wo, &w), 0);
 	/* Each publication for any endpoint of the participant wakes; the last is that of the match. */
 	while (apus_reader_matched(r) == 0) {
 		assert_int_equal(poll(&wake, 1, PATIENCE_MS), 1);

@@ -14,6 +14,7 @@ from pathlib import Path
 VERSION = "0.7"
 RELEASE = Path(__file__).resolve().with_name("v" + VERSION)
 FLEET_IDL = RELEASE.with_name("fleet.idl")
+REMOVED = {line for line in RELEASE.with_name("removed.txt").read_text().splitlines() if not line.startswith("#")}
 Symbol = collections.namedtuple("Symbol", "name version is_default is_function")
 
 

@@ -18,7 +18,7 @@ import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
 import interface
-from interface import RELEASE, VERSION, run
+from interface import RELEASE, REMOVED, VERSION, run
 
 # The header, its text, the altered text.
 BREAKS = [
@@ -51,8 +51,8 @@ def source_assertions():
 def differences(symbols, include, folder):
     stub = interface.build(include, symbols, folder)
     # A symbol that has a newer default version keeps its old code, whose types have left the headers.
-    (folder / "superseded").write_text("".join(f"[suppress_function]\n  symbol_name = {symbol.name}\n"
-                                               for symbol in symbols if not symbol.is_default))
+    hidden = [*REMOVED, *(symbol.name for symbol in symbols if not symbol.is_default)]
+    (folder / "superseded").write_text("".join(f"[suppress_function]\n  symbol_name = {name}\n" for name in hidden))
     checks = [
         subprocess.run(["abidiff", "--no-default-suppression", "--no-architecture", "--no-added-syms",
                         "--suppressions", folder / "superseded", "--suppressions",
@@ -66,7 +66,7 @@ def differences(symbols, include, folder):
 
 def check_library(library, include, scratch):
     symbols, released = interface.symbols_of(library), interface.released_symbols()
-    missing = {symbol[:2] for symbol in released} - {symbol[:2] for symbol in symbols}
+    missing = {symbol[:2] for symbol in released if symbol.name not in REMOVED} - {symbol[:2] for symbol in symbols}
     assert not missing, f"the library no longer exports {sorted(missing)}"
     assert "[libapus.so.0]" in run("readelf", "--dynamic", library), "the soname has changed"
     report = differences(symbols, include, scratch / "today")
@@ -78,10 +78,10 @@ def check_includes(include):
     """A declaration may move to another header, if its old header includes that one."""
     def names(folder, header):
         text = run("gcc", "-E", "-P", "-dD", "-I", folder, folder / "apus" / header.name)
-        return set(re.findall(r"\b(?:apus_\w+(?:\(| \{)|APUS_\w+)", text))
+        return set(re.findall(r"\b(?:apus_\w+(?=\(| \{)|APUS_\w+)", text))
 
-    for header in (RELEASE / "include/apus").glob("*.h"):
-        lost = names(RELEASE / "include", header) - names(include, header)
+    for header in (path for path in (RELEASE / "include/apus").glob("*.h") if path.name not in REMOVED):
+        lost = names(RELEASE / "include", header) - names(include, header) - REMOVED
         assert not lost, f"<apus/{header.name}> no longer declares {sorted(lost)}"
 
 

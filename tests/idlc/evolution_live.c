@@ -125,11 +125,17 @@ static void open_apus(void)
 static void open_apus_endpoint(struct topic *t)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = t->name,
-					  .type = writes ? t->from->type : t->to->type,
-					  .type_name = TYPE_NAME,
-					  .qos = &qos,
-					  .value_bytes = writes ? 0 : ROOM};
+	struct apus_writer_options wo = {.size = sizeof(wo),
+					 .topic = t->name,
+					 .type = writes ? t->from->type : t->to->type,
+					 .type_name = TYPE_NAME,
+					 .qos = &qos};
+	struct apus_reader_options ro = {.size = sizeof(ro),
+					 .topic = t->name,
+					 .type = writes ? t->from->type : t->to->type,
+					 .type_name = TYPE_NAME,
+					 .qos = &qos,
+					 .value_bytes = ROOM};
 
 	if (writes)
 		apus_qos_writer_default(&qos);
@@ -140,8 +146,8 @@ static void open_apus_endpoint(struct topic *t)
 	qos.max_samples = qos.max_instances = qos.max_samples_per_instance = 8;
 	qos.representations[0] = APUS_XCDR2;
 	qos.representation_count = 1;
-	must((writes ? apus_writer_create(apus, &o, &t->writer)
-		     : apus_reader_create(apus, &o, &t->reader)) == 0,
+	must((writes ? apus_writer_new(apus, &wo, &t->writer)
+		     : apus_reader_new(apus, &ro, &t->reader)) == 0,
 	     t->name);
 }
 

@@ -279,13 +279,14 @@ struct Reverse {
 Reverse make_reverse(DomainParticipant *participant, apus_participant *ours, unsigned int i)
 {
 	const std::string topic = std::string("back_") + keys_live_topic(i);
-	apus_endpoint_options options = {};
+	apus_writer_options options = {};
 	DataReaderQos qos;
 	Reverse r = {};
 
+	options.size = sizeof(options);
 	options.topic = topic.c_str();
 	options.type = keys_live_type(i);
-	apus_writer_create(ours, &options, &r.writer);
+	apus_writer_new(ours, &options, &r.writer);
 	must(r.writer, "an Apus writer");
 	qos.reliability().kind = RELIABLE_RELIABILITY_QOS;
 	qos.history().kind = KEEP_ALL_HISTORY_QOS;

@@ -91,8 +91,10 @@ static void choose(unsigned int index, struct sample_random *random)
 {
 	struct shape *s = calloc(1, sizeof(*s));
 	struct apus_qos qos;
-	struct apus_endpoint_options options = {
-		.topic = shapes[index].name, .type = shapes[index].type, .qos = &qos};
+	struct apus_reader_options options = {.size = sizeof(options),
+					      .topic = shapes[index].name,
+					      .type = shapes[index].type,
+					      .qos = &qos};
 
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
@@ -102,7 +104,7 @@ static void choose(unsigned int index, struct sample_random *random)
 	s->index = index;
 	must(apus_wire_keyplan_init(&s->plan, shapes[index].type, 0), "plan");
 	fill(s, random);
-	must(apus_reader_create(participant, &options, &s->reader), shapes[index].name);
+	must(apus_reader_new(participant, &options, &s->reader), shapes[index].name);
 	chosen[chosen_count++] = s;
 }
 

@@ -149,13 +149,16 @@ static struct apus_reader *apus_reader_of(const struct apus_type *type, const ch
 					  const struct apus_type_consistency *consistency)
 {
 	struct apus_qos qos = endpoint_qos(type, false);
-	struct apus_endpoint_options o = {
-		.topic = topic, .type = type, .type_name = type_name, .qos = &qos};
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = topic,
+					.type = type,
+					.type_name = type_name,
+					.qos = &qos};
 	struct apus_reader *r = NULL;
 
 	if (consistency)
 		qos.consistency = *consistency;
-	must(apus_reader_create(apus, &o, &r) == 0, topic);
+	must(apus_reader_new(apus, &o, &r) == 0, topic);
 	return r;
 }
 
@@ -163,11 +166,14 @@ static struct apus_writer *apus_writer_of(const struct apus_type *type, const ch
 					  const char *type_name)
 {
 	struct apus_qos qos = endpoint_qos(type, true);
-	struct apus_endpoint_options o = {
-		.topic = topic, .type = type, .type_name = type_name, .qos = &qos};
+	struct apus_writer_options o = {.size = sizeof(o),
+					.topic = topic,
+					.type = type,
+					.type_name = type_name,
+					.qos = &qos};
 	struct apus_writer *w = NULL;
 
-	must(apus_writer_create(apus, &o, &w) == 0, topic);
+	must(apus_writer_new(apus, &o, &w) == 0, topic);
 	return w;
 }
 

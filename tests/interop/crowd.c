@@ -58,13 +58,14 @@ static void join(struct member *m, const char *domain, const char *lease)
 static void open_endpoints(struct member *m)
 {
 	for (int i = 0; i < m->topic_count; i++) {
-		struct apus_endpoint_options options = {.type = &apus_shape_type};
+		struct apus_writer_options wo = {.size = sizeof(wo), .type = &apus_shape_type};
+		struct apus_reader_options ro = {.size = sizeof(ro), .type = &apus_shape_type};
 		char topic[32];
 
 		snprintf(topic, sizeof(topic), "Crowd%d", i);
-		options.topic = topic;
-		must(apus_writer_create(m->participant, &options, &m->writers[i]), "writer");
-		must(apus_reader_create(m->participant, &options, &m->readers[i]), "reader");
+		wo.topic = ro.topic = topic;
+		must(apus_writer_new(m->participant, &wo, &m->writers[i]), "writer");
+		must(apus_reader_new(m->participant, &ro, &m->readers[i]), "reader");
 	}
 }
 

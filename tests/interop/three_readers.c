@@ -68,7 +68,7 @@ static struct apus_participant *join(const char *domain)
 	return p;
 }
 
-static struct apus_endpoint_options options_for(struct apus_qos *qos, bool writer, uint32_t history)
+static const struct apus_qos *qos_for(struct apus_qos *qos, bool writer, uint32_t history)
 {
 	if (writer)
 		apus_qos_writer_default(qos);
@@ -79,8 +79,7 @@ static struct apus_endpoint_options options_for(struct apus_qos *qos, bool write
 	qos->max_samples = qos->max_samples_per_instance = history;
 	qos->max_instances = 2;
 	qos->max_blocking_ns = BLOCKING_NS;
-	return (struct apus_endpoint_options){
-		.topic = "Three", .type = &apus_shape_type, .qos = qos};
+	return qos;
 }
 
 static void note(struct seen *s, int32_t x)
@@ -102,13 +101,16 @@ reader_main(const char *domain, uint32_t history, struct seen *mine)
 {
 	struct apus_participant *p = join(domain);
 	struct apus_qos qos;
-	struct apus_endpoint_options o = options_for(&qos, false, history);
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = "Three",
+					.type = &apus_shape_type,
+					.qos = qos_for(&qos, false, history)};
 	struct apus_reader *reader;
 	struct apus_sample samples[64];
 	struct apus_shape shape;
 	int n;
 
-	must(apus_reader_create(p, &o, &reader), "reader");
+	must(apus_reader_new(p, &o, &reader), "reader");
 	for (;;) {
 		apus_reader_wait(reader, SEC);
 		while ((n = apus_take(reader, samples, 64, NULL)) > 0) {
@@ -215,7 +217,8 @@ int main(int argc, char **argv)
 	struct writing w = {0};
 	struct apus_participant *p;
 	struct apus_qos qos;
-	struct apus_endpoint_options o;
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = "Three", .type = &apus_shape_type};
 	pid_t pids[READERS];
 	uint32_t history;
 	int32_t continued;
@@ -231,8 +234,8 @@ int main(int argc, char **argv)
 		    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	start_readers(argv[1], history, pids);
 	p = join(argv[1]);
-	o = options_for(&qos, true, history);
-	must(apus_writer_create(p, &o, &w.writer), "writer");
+	o.qos = qos_for(&qos, true, history);
+	must(apus_writer_new(p, &o, &w.writer), "writer");
 	must(apus_writer_wait_matched(w.writer, READERS, 20 * SEC), "match");
 	phase(&w, "before", atof(argv[2]), atof(argv[3]));
 	kill(pids[0], SIGKILL);

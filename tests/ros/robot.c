@@ -193,17 +193,19 @@ static void gather_latched(struct apus_ros_node *node)
 {
 	struct apus_qos qos;
 	/* Also tests the superseded constructors. */
-	const struct apus_endpoint_options options = {
-		.topic = "/static", .type = &demo_msg_Part_type, .qos = &qos};
+	const struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "/static", .type = &demo_msg_Part_type, .qos = &qos};
+	const struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "/static", .type = &demo_msg_Part_type, .qos = &qos};
 	struct demo_msg_Part part = {0};
 	struct apus_reader *reader;
 	struct apus_writer *writer;
 
 	apus_ros_qos(APUS_ROS_LATCHED, false, &qos);
-	CHECK(apus_ros_subscription_create(node, &options, &reader) == 0);
+	CHECK(apus_ros_subscription_new(node, &ro, 0, &reader) == 0);
 	apus_ros_qos(APUS_ROS_LATCHED, true, &qos);
 	for (int i = 0; i < 12; i++) {
-		CHECK(apus_ros_publisher_create(node, &options, &writer) == 0);
+		CHECK(apus_ros_publisher_new(node, &wo, 0, &writer) == 0);
 		CHECK(apus_writer_wait_matched(writer, 1, APUS_INFINITE_NS) == 0);
 		CHECK(apus_write(writer, &part) == 0);
 		CHECK(apus_writer_wait_acked(writer, APUS_INFINITE_NS) == 0);

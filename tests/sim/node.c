@@ -4,7 +4,7 @@
 #include "tests/sim/security/keystore.h"
 
 #include <apus/group.h>
-#include <apus/options.h>
+#include <apus/raw.h>
 #include <apus/request.h>
 #include <apus/watch.h>
 
@@ -552,21 +552,14 @@ static void run_reader(struct actor *a)
 
 /* --- services, which send each request back --- */
 
-static struct apus_service_options service_options(const struct actor *a,
-						   const struct item *service)
-{
-	return (struct apus_service_options){.name = a->topic,
-					     .request.type = sample_type(service),
-					     .reply.type = sample_type(service)};
-}
-
 static void run_service(struct actor *a)
 {
-	const struct apus_service_options service = service_options(a, a->item);
+	const struct apus_writer_options out = {sizeof(out), .type = sample_type(a->item)};
+	const struct apus_reader_options in = {sizeof(in), .type = out.type};
 	struct apus_replier *replier;
 	struct apus_request_id id;
 
-	must(a->item, apus_replier_create(a->participant, &service, &replier));
+	must(a->item, apus_replier_new(a->participant, a->topic, &in, &out, &replier));
 	a->record->guid = apus_writer_guid(apus_replier_writer(replier));
 	a->record->state = PROBED;
 	while (ledger->phase < ENDING) {
@@ -599,11 +592,12 @@ static void call(struct actor *a, struct apus_requester *requester, struct sampl
 static void run_client(struct actor *a)
 {
 	const struct item *item = a->item;
-	const struct apus_service_options service = service_options(a, item->parent);
+	const struct apus_writer_options out = {sizeof(out), .type = sample_type(item->parent)};
+	const struct apus_reader_options in = {sizeof(in), .type = out.type};
 	struct sample *reply = sample_create(item);
 	struct apus_requester *requester;
 
-	must(item, apus_requester_create(a->participant, &service, &requester));
+	must(item, apus_requester_new(a->participant, a->topic, &out, &in, 0, &requester));
 	while (apus_requester_wait_replier(requester, GLANCE_NS) != 0 && now() < item->duration)
 		;
 	a->record->state = READY;

@@ -222,19 +222,22 @@ static void make_endpoints(struct arena *a, struct apus_participant *wp,
 			   struct apus_participant *rp)
 {
 	struct apus_qos wq, rq;
-	struct apus_endpoint_options o = {.topic = "Swap", .type = &apus_shape_type, .qos = &rq};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "Swap", .type = &apus_shape_type, .qos = &rq};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "Swap", .type = &apus_shape_type, .qos = &rq};
 	char text[2][16];
 	const char *parameters[2];
 
 	stress_qos(true, &wq);
 	stress_qos(false, &rq);
 	parameters_of(1, text, parameters);
-	o.filter_expression = expression_of(1);
-	o.filter_parameters = parameters;
-	o.filter_parameter_count = 2;
-	assert_int_equal(apus_reader_create(rp, &o, &a->reader), 0);
-	o = (struct apus_endpoint_options){.topic = "Swap", .type = &apus_shape_type, .qos = &wq};
-	assert_int_equal(apus_writer_create(wp, &o, &a->writer), 0);
+	ro.filter_expression = expression_of(1);
+	ro.filter_parameters = parameters;
+	ro.filter_parameter_count = 2;
+	assert_int_equal(apus_reader_new(rp, &ro, &a->reader), 0);
+	wo.qos = &wq;
+	assert_int_equal(apus_writer_new(wp, &wo, &a->writer), 0);
 	assert_int_equal(apus_writer_wait_matched(a->writer, 1, 30 * SEC), 0);
 	assert_int_equal(apus_reader_wait_matched(a->reader, 1, 30 * SEC), 0);
 }

@@ -97,7 +97,8 @@ static uint64_t counter(struct apus_participant *p, const char *name)
 static void one_pair(struct apus_participant *p, uint32_t i)
 {
 	struct apus_qos wq, rq;
-	struct apus_endpoint_options o = {.type = &apus_shape_type};
+	struct apus_writer_options wo = {.size = sizeof(wo), .type = &apus_shape_type};
+	struct apus_reader_options ro = {.size = sizeof(ro), .type = &apus_shape_type};
 	struct apus_shape shape = {.color = "RED", .x = (int32_t)i};
 	struct apus_sample s[4];
 	struct apus_writer *w;
@@ -106,14 +107,14 @@ static void one_pair(struct apus_participant *p, uint32_t i)
 	int n;
 
 	snprintf(topic, sizeof(topic), "topic%u", i % 7 ? i : 0);
-	o.topic = topic;
+	wo.topic = ro.topic = topic;
 	stress_qos(true, &wq);
 	stress_qos(false, &rq);
-	o.qos = &wq;
-	assert_int_equal(apus_writer_create(p, &o, &w), 0);
-	o.qos = &rq;
-	o.filter_expression = i % 2 ? "x >= 0" : NULL;
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	wo.qos = &wq;
+	assert_int_equal(apus_writer_new(p, &wo, &w), 0);
+	ro.qos = &rq;
+	ro.filter_expression = i % 2 ? "x >= 0" : NULL;
+	assert_int_equal(apus_reader_new(p, &ro, &r), 0);
 	assert_int_equal(apus_writer_wait_matched(w, 1, 30 * SEC), 0);
 	assert_int_equal(apus_write(w, &shape), 0);
 	n = apus_take(r, s, 4, NULL);
@@ -355,7 +356,8 @@ static void test_crowd(void **state)
 	static const char *const settings[] = {"limits.participants", "50", "limits.remote_writers",
 					       "40", NULL};
 	struct apus_participant *p = stress_participant("111", settings);
-	struct apus_endpoint_options o = {.topic = "Crowd", .type = &apus_shape_type};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = "Crowd", .type = &apus_shape_type};
 	struct apus_reader *reader;
 	struct crowd crowd;
 	int64_t before;
@@ -363,7 +365,7 @@ static void test_crowd(void **state)
 
 	(void)state;
 	stress_check();
-	assert_int_equal(apus_reader_create(p, &o, &reader), 0);
+	assert_int_equal(apus_reader_new(p, &o, &reader), 0);
 	open_crowd(&crowd, p);
 	one_round(&crowd, reader, 0);
 	before = resident_bytes();

@@ -199,17 +199,18 @@ static struct apus_reader *reader(struct arena *a, const char *expression, bool 
 {
 	struct apus_reader *r = NULL;
 	struct apus_qos q;
-	struct apus_endpoint_options o = {.topic = "Local",
-					  .type = &apus_shape_type,
-					  .qos = &q,
-					  .filter_expression = expression};
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = "Local",
+					.type = &apus_shape_type,
+					.qos = &q,
+					.filter_expression = expression};
 	int rc;
 
 	stress_qos(false, &q);
 	q.max_samples = q.max_samples_per_instance = samples;
 	if (!reliable)
 		q.reliability = APUS_BEST_EFFORT;
-	rc = apus_reader_create(a->p, &o, &r);
+	rc = apus_reader_new(a->p, &o, &r);
 	if (rc != 0)
 		stress_fail("reader: %s", apus_strerror(rc));
 	return r;
@@ -248,7 +249,8 @@ static void run(uint32_t batch_bytes)
 	pthread_t thread[4];
 	struct apus_qos q;
 	struct apus_group_options group = {.access_scope = APUS_SCOPE_INSTANCE};
-	struct apus_endpoint_options o = {.topic = "Local", .type = &apus_shape_type, .qos = &q};
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = "Local", .type = &apus_shape_type, .qos = &q};
 
 	memset(&a, 0, sizeof(a));
 	a.p = stress_participant("107", NULL);
@@ -262,7 +264,7 @@ static void run(uint32_t batch_bytes)
 	q.batch_delay_ns = batch_bytes ? MSEC : 0;
 	assert_int_equal(apus_publisher_create(a.p, &group, &a.publisher), 0);
 	o.publisher = a.publisher;
-	assert_int_equal(apus_writer_create(a.p, &o, &a.writer), 0);
+	assert_int_equal(apus_writer_new(a.p, &o, &a.writer), 0);
 	assert_int_equal(apus_writer_wait_matched(a.writer, STEADY + CHANGING, 30 * SEC), 0);
 	for (int i = 0; i < STEADY; i++)
 		for (int k = 0; k < COLORS; k++)

@@ -66,7 +66,10 @@ static void make(struct apus_participant *p, bool timed)
 {
 	char topic[64];
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = &apus_shape_type, .qos = &qos};
 	struct apus_reader *r;
 	struct apus_writer *w;
 
@@ -77,7 +80,7 @@ static void make(struct apus_participant *p, bool timed)
 		small(&qos);
 		if (timed)
 			qos.deadline_ns = qos.lease_ns = 100 * MS;
-		assert_int_equal(apus_reader_create(p, &o, &r), 0);
+		assert_int_equal(apus_reader_new(p, &ro, &r), 0);
 		snprintf(topic, sizeof(topic), "Else-%d-%d", (int)getpid(), i);
 		apus_qos_writer_default(&qos);
 		small(&qos);
@@ -85,7 +88,7 @@ static void make(struct apus_participant *p, bool timed)
 			qos.deadline_ns = qos.lease_ns = 100 * MS;
 			qos.liveliness = APUS_MANUAL_BY_TOPIC;
 		}
-		assert_int_equal(apus_writer_create(p, &o, &w), 0);
+		assert_int_equal(apus_writer_new(p, &wo, &w), 0);
 		if (timed) {
 			struct apus_shape s = {.color = "RED"};
 
@@ -181,7 +184,10 @@ static void two_thousand_readers_in_epoll(void **state)
 	static struct crowd c;
 	char topic[64];
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = &apus_shape_type, .qos = &qos};
 	pthread_t threads[CONSUMERS];
 
 	(void)state;
@@ -197,14 +203,14 @@ static void two_thousand_readers_in_epoll(void **state)
 		qos.history = APUS_KEEP_ALL;
 		qos.max_samples = qos.max_samples_per_instance = 64;
 		qos.max_instances = qos.max_matches = 1;
-		assert_int_equal(apus_reader_create(c.p, &o, &c.r[i]), 0);
+		assert_int_equal(apus_reader_new(c.p, &ro, &c.r[i]), 0);
 		assert_int_equal(epoll_ctl(c.epoll, EPOLL_CTL_ADD, apus_reader_fd(c.r[i]), &e), 0);
 	}
 	apus_qos_writer_default(&qos);
 	qos.history = APUS_KEEP_ALL;
 	qos.max_samples = qos.max_samples_per_instance = 64;
 	qos.max_blocking_ns = PATIENCE;
-	assert_int_equal(apus_writer_create(c.p, &o, &c.w), 0);
+	assert_int_equal(apus_writer_new(c.p, &wo, &c.w), 0);
 	assert_int_equal(apus_writer_wait_matched(c.w, READERS, PATIENCE), 0);
 	for (int i = 0; i < CONSUMERS; i++)
 		assert_int_equal(pthread_create(&threads[i], NULL, consume, &c), 0);

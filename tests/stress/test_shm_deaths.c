@@ -187,16 +187,13 @@ static struct apus_participant *open_participant(void)
 	return p;
 }
 
-static void options_of(bool is_writer, struct apus_qos *qos, struct apus_endpoint_options *o)
+static void set_qos(bool is_writer, struct apus_qos *qos)
 {
 	stress_qos(is_writer, qos);
 	qos->max_samples_per_instance = qos->max_samples = 64;
 	qos->max_instances = 64;
 	if (grows && is_writer)
 		qos->max_samples = qos->max_instances = 0;
-	*o = (struct apus_endpoint_options){.topic = in_ring ? "small" : "large",
-					    .type = in_ring ? &small_type : &block_type,
-					    .qos = qos};
 }
 
 static void write_one(struct apus_writer *w, uint32_t id, uint32_t number)
@@ -212,12 +209,15 @@ static void write_one(struct apus_writer *w, uint32_t id, uint32_t number)
 
 static struct apus_writer *open_writer(struct apus_participant *p)
 {
-	struct apus_endpoint_options o;
+	struct apus_writer_options o = {.size = sizeof(o),
+					.topic = in_ring ? "small" : "large",
+					.type = in_ring ? &small_type : &block_type};
 	struct apus_writer *w;
 	struct apus_qos qos;
 
-	options_of(true, &qos, &o);
-	if (apus_writer_create(p, &o, &w) != 0)
+	set_qos(true, &qos);
+	o.qos = &qos;
+	if (apus_writer_new(p, &o, &w) != 0)
 		give_up("no writer");
 	return w;
 }
@@ -291,12 +291,15 @@ static uint32_t take_some(struct apus_reader *r, struct apus_sample held[HELD], 
 
 static struct apus_reader *open_reader(struct apus_participant *p)
 {
-	struct apus_endpoint_options o;
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = in_ring ? "small" : "large",
+					.type = in_ring ? &small_type : &block_type};
 	struct apus_reader *r;
 	struct apus_qos qos;
 
-	options_of(false, &qos, &o);
-	if (apus_reader_create(p, &o, &r) != 0)
+	set_qos(false, &qos);
+	o.qos = &qos;
+	if (apus_reader_new(p, &o, &r) != 0)
 		give_up("no reader");
 	return r;
 }

@@ -30,11 +30,12 @@ static int64_t now_ns(void)
 static struct apus_writer *open_writer(struct apus_participant *p, const char *topic)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = topic, .type = &apus_shape_type, .qos = &qos};
 	struct apus_writer *w;
 
 	stress_qos(true, &qos);
-	assert_int_equal(apus_writer_create(p, &o, &w), 0);
+	assert_int_equal(apus_writer_new(p, &o, &w), 0);
 	return w;
 }
 
@@ -42,12 +43,13 @@ static struct apus_reader *open_reader(struct apus_participant *p, const char *t
 				       uint32_t samples)
 {
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = topic, .type = &apus_shape_type, .qos = &qos};
 	struct apus_reader *r;
 
 	stress_qos(false, &qos);
 	qos.max_samples = qos.max_samples_per_instance = samples;
-	assert_int_equal(apus_reader_create(p, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p, &o, &r), 0);
 	return r;
 }
 
@@ -246,10 +248,11 @@ static void test_timer_armed_by_another_thread(void **state)
 	struct apus_participant *wp = stress_participant("109", block);
 	struct apus_participant *rp = stress_participant("109", block);
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = "Timer",
-					  .type = &apus_shape_type,
-					  .qos = &qos,
-					  .filter_expression = "x < 0"};
+	struct apus_reader_options o = {.size = sizeof(o),
+					.topic = "Timer",
+					.type = &apus_shape_type,
+					.qos = &qos,
+					.filter_expression = "x < 0"};
 	struct apus_shape shape = {.color = "RED"};
 	struct apus_writer *w;
 	struct apus_reader *r;
@@ -257,7 +260,7 @@ static void test_timer_armed_by_another_thread(void **state)
 	(void)state;
 	stress_check();
 	stress_qos(false, &qos);
-	assert_int_equal(apus_reader_create(rp, &o, &r), 0);
+	assert_int_equal(apus_reader_new(rp, &o, &r), 0);
 	w = open_writer(wp, "Timer");
 	assert_int_equal(apus_writer_wait_matched(w, 1, 60 * SEC), 0);
 	assert_int_equal(apus_reader_wait_matched(r, 1, 60 * SEC), 0);

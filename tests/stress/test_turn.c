@@ -148,7 +148,10 @@ static void take_some(struct apus_reader *r)
 static void one_pair(struct arena *a, struct apus_participant *p, const char *topic, uint32_t kind)
 {
 	struct apus_qos wq, rq;
-	struct apus_endpoint_options o = {.topic = topic, .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = &apus_shape_type};
 	struct apus_writer *w = NULL;
 	struct apus_reader *r = NULL;
 	int patience = 10; /* each try waits a second for a participant that is held up */
@@ -163,15 +166,15 @@ static void one_pair(struct arena *a, struct apus_participant *p, const char *to
 	rq.reliability = kind & 2 ? APUS_RELIABLE : APUS_BEST_EFFORT;
 	wq.durability = kind & 4 ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
 	rq.durability = kind & 8 ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
-	o.qos = &wq;
+	wo.qos = &wq;
 	do
-		rc = apus_writer_create(p, &o, &w);
+		rc = apus_writer_new(p, &wo, &w);
 	while (rc == APUS_ELIMIT && patience-- > 0);
-	o.qos = &rq;
-	o.filter_expression = kind & 16 ? "x >= 1" : NULL;
+	ro.qos = &rq;
+	ro.filter_expression = kind & 16 ? "x >= 1" : NULL;
 	if (rc == 0)
 		do
-			rc = apus_reader_create(p, &o, &r);
+			rc = apus_reader_new(p, &ro, &r);
 		while (rc == APUS_ELIMIT && patience-- > 0);
 	if (rc != 0)
 		stress_fail("a passing endpoint: %s", apus_strerror(rc));
@@ -242,17 +245,20 @@ static void *drive(void *arg)
 static void open_stream(struct arena *a, struct stream *s, int number)
 {
 	struct apus_qos wq, rq;
-	struct apus_endpoint_options o = {.topic = s->topic, .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = s->topic, .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = s->topic, .type = &apus_shape_type};
 
 	*s = (struct stream){.arena = a, .number = number};
 	snprintf(s->topic, sizeof(s->topic), "stream%d", number);
 	stress_qos(true, &wq);
 	stress_qos(false, &rq);
-	o.qos = &wq;
-	assert_int_equal(apus_writer_create(a->near, &o, &s->writer), 0);
-	o.qos = &rq;
-	assert_int_equal(apus_reader_create(a->near, &o, &s->near_reader), 0);
-	assert_int_equal(apus_reader_create(a->far, &o, &s->far_reader), 0);
+	wo.qos = &wq;
+	assert_int_equal(apus_writer_new(a->near, &wo, &s->writer), 0);
+	ro.qos = &rq;
+	assert_int_equal(apus_reader_new(a->near, &ro, &s->near_reader), 0);
+	assert_int_equal(apus_reader_new(a->far, &ro, &s->far_reader), 0);
 }
 
 static void start_stream(struct stream *s)

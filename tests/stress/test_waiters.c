@@ -53,11 +53,6 @@ static struct apus_participant *participant(const char *mode)
 
 static char topic[64]; /* set once: somebody else may run the same test on this machine */
 
-static struct apus_endpoint_options options(const struct apus_qos *qos)
-{
-	return (struct apus_endpoint_options){.topic = topic, .type = &apus_shape_type, .qos = qos};
-}
-
 /* Waits; acknowledges each signal of its guard. */
 static void *waiter(void *arg)
 {
@@ -112,7 +107,8 @@ static void *maker(void *arg)
 {
 	struct scene *s = arg;
 	struct apus_qos qos = {0};
-	struct apus_endpoint_options o = options(&qos);
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = topic, .type = &apus_shape_type, .qos = &qos};
 
 	apus_qos_reader_default(&qos);
 	while (!atomic_load(&s->stop)) {
@@ -122,7 +118,7 @@ static void *maker(void *arg)
 		struct apus_reader *r;
 		pthread_t thread;
 
-		MUST((apus_reader_create(s->p, &o, &r)) == 0);
+		MUST((apus_reader_new(s->p, &o, &r)) == 0);
 		MUST((apus_waitset_create(&ws)) == 0);
 		for (int i = 0; i < 6; i++) {
 			MUST((i % 2 ? apus_reader_read_condition(r, NULL, &c[i])
@@ -192,13 +188,16 @@ static void play(const char *mode)
 	static void *(*const roles[])(void *) = {maker, maker, changer, dispatcher, dispatcher};
 	struct apus_qos qos;
 	struct scene s = {.p = participant(mode)};
-	struct apus_endpoint_options o = options(NULL);
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = topic, .type = &apus_shape_type};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = topic, .type = &apus_shape_type};
 	pthread_t waiters[WAITERS], others[5], signal;
 
-	assert_int_equal(apus_writer_create(s.p, &o, &s.w), 0);
+	assert_int_equal(apus_writer_new(s.p, &wo, &s.w), 0);
 	apus_qos_reader_default(&qos);
-	o.qos = &qos;
-	assert_int_equal(apus_reader_create(s.p, &o, &s.r), 0);
+	ro.qos = &qos;
+	assert_int_equal(apus_reader_new(s.p, &ro, &s.r), 0);
 	assert_int_equal(apus_guard_condition(&s.shared), 0);
 	for (int i = 0; i < WAITERS; i++) {
 		assert_int_equal(apus_waitset_create(&s.ws[i]), 0);

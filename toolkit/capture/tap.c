@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include <apus/log.h>
-#include <apus/options.h>
 #include <apus/store.h>
 #include <apus/stream.h>
 #include <apus/user_data.h>

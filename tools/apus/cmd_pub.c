@@ -14,7 +14,6 @@
 
 #include <apus/log.h>
 #include <apus/observe.h>
-#include <apus/options.h>
 #include <apus/stream.h>
 
 #include "tools/apus/commands.h"
@@ -459,23 +458,22 @@ static int open_and_publish(struct publisher *p, const char *topic, struct qos_w
 {
 	const struct apus_qos actual =
 		endpoint_overridden(&p->values->session, topic, true, words->qos);
-	struct apus_endpoint_options endpoint = {.type_name = p->values->type.wire_name,
-						 .topic = topic,
-						 .type = p->type,
-						 .qos = &words->qos};
+	struct apus_writer_options o = {.size = sizeof(o),
+					.type_name = p->values->type.wire_name,
+					.topic = topic,
+					.type = p->type,
+					.qos = &words->qos};
 	int rc = session_open(&p->session, &p->values->session, "apus pub");
 
 	if (rc != EXIT_DONE)
 		return rc;
 	complete_qos(words, &actual);
 	if (!p->session.node) {
-		struct apus_writer_options o = apus_writer_options_of(&endpoint);
-
 		o.stream = p->values->stream;
 		o.stores = (uint32_t)p->values->stores;
 		o.waits_for_stores_only = p->values->stores_only;
 		rc = apus_writer_new(p->session.participant, &o, &p->writer);
-	} else if ((rc = apus_ros_publisher_create(p->session.node, &endpoint, &p->writer)) != 0) {
+	} else if ((rc = apus_ros_publisher_new(p->session.node, &o, 0, &p->writer)) != 0) {
 		session_close(&p->session);
 		return (rc == APUS_EPERM ? complain_failed : complain)(
 			"cannot create the publisher: %s", apus_ros_error());

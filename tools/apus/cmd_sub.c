@@ -14,7 +14,6 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include <apus/options.h>
 #include <apus/log.h>
 #include <apus/observe.h>
 #include <apus/user_data.h>
@@ -317,10 +316,12 @@ static void stop_waiting(struct subscriber *s)
  * announce a topic's writers only to its readers, so one without the filter stands in. */
 static int open_placeholder(struct subscriber *s)
 {
-	const struct apus_endpoint_options endpoint = {
-		.topic = s->topic, .type = s->type, .qos = &s->words->qos};
-	int rc = apus_reader_create_with_data(s->session.participant, &endpoint, &guessed,
-					      &s->placeholder);
+	const struct apus_reader_options options = {.size = sizeof(options),
+						    .topic = s->topic,
+						    .type = s->type,
+						    .qos = &s->words->qos,
+						    .data = &guessed};
+	int rc = apus_reader_new(s->session.participant, &options, &s->placeholder);
 
 	return rc == 0 ? EXIT_DONE : endpoint_complain_create("reader", rc);
 }
@@ -500,13 +501,12 @@ static int subscribe(struct subscriber *s)
 
 /* ---- setting up --------------------------------------------------------------------------------- */
 
-static int create_reader(struct subscriber *s, const struct apus_endpoint_options *endpoint)
+static int create_reader(struct subscriber *s, struct apus_reader_options options)
 {
 	const struct apus_watch_list list = {s->list.keys, s->list.count, s->values->watch_member};
-	struct apus_reader_options options = apus_reader_options_of(endpoint);
 
 	if (s->session.node)
-		return apus_ros_subscription_create(s->session.node, endpoint, &s->reader);
+		return apus_ros_subscription_new(s->session.node, &options, 0, &s->reader);
 	options.data = s->watch ? &guessed : NULL;
 	options.watch = s->list.path ? &list : NULL;
 	options.resume = resumes(s) ? &s->bookmark.start : NULL;
@@ -516,7 +516,8 @@ static int create_reader(struct subscriber *s, const struct apus_endpoint_option
 static int open_reader(struct subscriber *s)
 {
 	struct apus_filter_error error = {0, 0, ""};
-	struct apus_endpoint_options endpoint = {
+	const struct apus_reader_options options = {
+		.size = sizeof(options),
 		.type_name = s->values->type.wire_name,
 		.topic = s->topic,
 		.type = s->type,
@@ -526,7 +527,7 @@ static int open_reader(struct subscriber *s)
 		.filter_parameter_count = s->values->parameters.count,
 		.filter_error = &error,
 	};
-	int rc = create_reader(s, &endpoint);
+	int rc = create_reader(s, options);
 
 	if (rc == APUS_EFILTER && s->list.path && !error.reason[0])
 		return watch_file_complain(&s->list, rc, "");

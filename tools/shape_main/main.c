@@ -43,19 +43,13 @@ int shape_complain(const char *what, int result)
 	return EXIT_FAILURE;
 }
 
-void shape_endpoint_options(const struct shape_options *options, const char *name,
-			    struct apus_qos *qos, struct apus_endpoint_options *endpoint_out)
+void shape_qos(const struct shape_options *options, struct apus_qos *qos)
 {
 	*qos = options->qos;
 	if (options->partition) {
 		qos->partitions = &options->partition;
 		qos->partition_count = 1;
 	}
-	memset(endpoint_out, 0, sizeof(*endpoint_out));
-	endpoint_out->topic = name;
-	endpoint_out->type = &apus_shape_extended_type;
-	endpoint_out->type_name = "ShapeType";
-	endpoint_out->qos = qos;
 }
 
 bool shape_pause(struct shape_run *run, int64_t ns)

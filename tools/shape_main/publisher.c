@@ -37,15 +37,19 @@ static const char *base_color(const struct shape_options *options)
 
 static int create_writer(struct publisher *p, uint32_t idx)
 {
-	struct apus_endpoint_options endpoint;
 	struct apus_qos qos;
+	struct apus_writer_options endpoint = {.size = sizeof(endpoint),
+					       .topic = p->topics[idx],
+					       .type = &apus_shape_extended_type,
+					       .type_name = "ShapeType",
+					       .qos = &qos,
+					       .publisher = p->group};
 
 	shape_topic_name(p->options, idx, p->topics[idx]);
 	printf("Create topic: %s\n", p->topics[idx]);
-	shape_endpoint_options(p->options, p->topics[idx], &qos, &endpoint);
-	endpoint.publisher = p->group;
+	shape_qos(p->options, &qos);
 	printf("Create writer for topic: %s color: %s\n", p->topics[idx], base_color(p->options));
-	return apus_writer_create(p->run->session.participant, &endpoint, &p->writers[idx]);
+	return apus_writer_new(p->run->session.participant, &endpoint, &p->writers[idx]);
 }
 
 static int create(struct publisher *p)

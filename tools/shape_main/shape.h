@@ -37,9 +37,8 @@ void shape_print_sample(const char *topic, const struct apus_shape_extended *sha
  *  named as the test expects. */
 int shape_complain(const char *what, int result);
 
-/** Fills the options of the endpoint of topic `name`. */
-void shape_endpoint_options(const struct shape_options *options, const char *name,
-			    struct apus_qos *qos, struct apus_endpoint_options *endpoint_out);
+/** Fills the QoS of an endpoint. */
+void shape_qos(const struct shape_options *options, struct apus_qos *qos);
 
 /** Run until the end; return an exit code. */
 int shape_publish(struct shape_run *run);

@@ -27,7 +27,7 @@ struct subscriber {
 /* ---- creation ----------------------------------------------------------------------------------- */
 
 /* -c is a filter with the color as its parameter; quotes in it are doubled by the library's rules. */
-static void set_filter(struct subscriber *s, struct apus_endpoint_options *endpoint, char *name,
+static void set_filter(struct subscriber *s, struct apus_reader_options *endpoint, char *name,
 		       const char *topic)
 {
 	if (!s->options->color && !s->options->filter)
@@ -41,16 +41,20 @@ static int create_reader(struct subscriber *s, uint32_t idx)
 {
 	char filtered[SHAPE_NAME_BYTES] = "", color[SHAPE_COLOR_BYTES + 2];
 	struct apus_filter_error where = {0};
-	struct apus_endpoint_options endpoint;
 	const char *parameter = color;
 	struct apus_qos qos;
+	struct apus_reader_options endpoint = {.size = sizeof(endpoint),
+					       .topic = s->topics[idx],
+					       .type = &apus_shape_extended_type,
+					       .type_name = "ShapeType",
+					       .qos = &qos,
+					       .subscriber = s->group,
+					       .filter_error = &where};
 	int rc;
 
 	shape_topic_name(s->options, idx, s->topics[idx]);
 	printf("Create topic: %s\n", s->topics[idx]);
-	shape_endpoint_options(s->options, s->topics[idx], &qos, &endpoint);
-	endpoint.subscriber = s->group;
-	endpoint.filter_error = &where;
+	shape_qos(s->options, &qos);
 	set_filter(s, &endpoint, filtered, s->topics[idx]);
 	if (s->options->color && !s->options->filter) {
 		snprintf(color, sizeof(color), "'%s'", s->options->color);
@@ -58,7 +62,7 @@ static int create_reader(struct subscriber *s, uint32_t idx)
 		endpoint.filter_parameter_count = 1;
 	}
 	printf("Create reader for topic: %s\n", *filtered ? filtered : s->topics[idx]);
-	rc = apus_reader_create(s->run->session.participant, &endpoint, &s->readers[idx]);
+	rc = apus_reader_new(s->run->session.participant, &endpoint, &s->readers[idx]);
 	if (rc == APUS_EFILTER)
 		printf("failed to create content filtered topic\n");
 	return rc;

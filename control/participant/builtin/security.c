@@ -480,12 +480,12 @@ bool apus_ctl_security_accepts(struct apus_participant *p, const struct apus_dp_
 }
 
 /* The key of a raw endpoint without a type is the hash itself. */
-bool apus_ctl_security_hides_keys(struct apus_participant *p, const struct apus_endpoint_options *o)
+bool apus_ctl_security_hides_keys(struct apus_participant *p, const char *topic,
+				  const struct apus_type *type)
 {
 	return p->security &&
-	       !(o->type->member_count &&
-		 strcmp(o->type->members[0].name, "apus_opaque_key") == 0) &&
-	       p->builtin->security_ops->hides_keys(p->security, o->topic);
+	       !(type->member_count && strcmp(type->members[0].name, "apus_opaque_key") == 0) &&
+	       p->builtin->security_ops->hides_keys(p->security, topic);
 }
 
 const struct apus_ctl_builtin_pair *apus_ctl_sedp_of(const struct apus_participant *p,

@@ -40,8 +40,8 @@ bool apus_ctl_security_accepts(struct apus_participant *p, const struct apus_dp_
 bool apus_ctl_security_uses(struct apus_participant *p, uint32_t writer,
 			    const struct apus_guid *key);
 /** For any participant: true if a new endpoint hashes even short keys with MD5. */
-bool apus_ctl_security_hides_keys(struct apus_participant *p,
-				  const struct apus_endpoint_options *o);
+bool apus_ctl_security_hides_keys(struct apus_participant *p, const char *topic,
+				  const struct apus_type *type);
 
 /** For any participant: the SEDP endpoints that announce a local endpoint. */
 const struct apus_ctl_builtin_pair *apus_ctl_sedp_of(const struct apus_participant *p,

@@ -127,10 +127,10 @@ struct apus_guid apus_participant_guid(const struct apus_participant *participan
 }
 
 uint32_t apus_ctl_domain_unset_limits(const struct apus_participant *p,
-				      const struct apus_endpoint_options *o)
+				      const struct apus_qos *given)
 {
 	static const struct apus_qos unset;
-	const struct apus_qos *qos = o->qos ? o->qos : &unset;
+	const struct apus_qos *qos = given ? given : &unset;
 	const struct apus_ctl_config *c = &p->config;
 	uint32_t mask = 0;
 

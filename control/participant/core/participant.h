@@ -90,7 +90,7 @@ int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_
 /** The limits of a new endpoint that neither its QoS (NULL: the default) nor a
  *  setting declares, as a mask of enum apus_grows. */
 uint32_t apus_ctl_domain_unset_limits(const struct apus_participant *p,
-				      const struct apus_endpoint_options *o);
+				      const struct apus_qos *given);
 /** Publishes what has changed, or has control do it. Under lock, no turn held. */
 void apus_ctl_domain_changed(struct apus_participant *p);
 /** A QoS of 0 purges at once; the history takes 0 for never, and purges when next it is looked at. */

@@ -3,7 +3,6 @@
 #include "control/participant/entity/check.h"
 
 #include "base/error.h"
-#include "control/participant/entity/writer_limits.h"
 #include "dataplane/writer/stored.h"
 #include "wire/cdr/type_check.h"
 
@@ -17,47 +16,36 @@ static const char *kind_name(bool is_writer)
 	return is_writer ? "writer" : "reader";
 }
 
-/* What is wrong with the options that only one kind of endpoint has; NULL if nothing is. */
-static const char *misplaced_option(const struct apus_endpoint_options *o, bool is_writer)
+static int check_endpoint(const struct apus_participant *p, const char *kind, const char *topic,
+			  const struct apus_type *type, uint32_t worker_idx)
 {
-	if (!is_writer)
-		return o->loans ? "the option loans is for writers" : NULL;
-	if (o->filter_expression || o->filter_name || o->filter_class || o->filter_parameter_count)
-		return "only a reader can have a filter";
-	return o->value_bytes ? "the option value_bytes is for readers" : NULL;
-}
+	const char *rule, *member;
 
-int apus_ctl_check_options(const struct apus_participant *p, const struct apus_endpoint_options *o,
-			   bool is_writer)
-{
-	const char *kind = kind_name(is_writer), *misplaced, *rule, *member;
-
-	if (!o || !o->topic || !o->type)
+	if (!topic || !type)
 		return apus_fail(APUS_EINVAL, "a %s needs options with a topic and a type", kind);
-	if (!apus_wire_is_name(o->topic))
+	if (!apus_wire_is_name(topic))
 		return apus_fail(APUS_EINVAL, "%s \"%.64s\": a topic name has 1 to %d bytes", kind,
-				 o->topic, APUS_WIRE_NAME_BYTES);
-	rule = apus_wire_type_fault(o->type, &member);
+				 topic, APUS_WIRE_NAME_BYTES);
+	rule = apus_wire_type_fault(type, &member);
 	if (rule)
 		return apus_fail(
 			APUS_EINVAL, "%s \"%s\": the type descriptor is invalid%s%.80s: %s", kind,
-			o->topic, member ? " at the member " : "", member ? member : "", rule);
-	if (o->worker_idx >= p->worker_count)
+			topic, member ? " at the member " : "", member ? member : "", rule);
+	if (worker_idx >= p->worker_count)
 		return apus_fail(APUS_EINVAL,
 				 "%s \"%s\": worker_idx is %u, but worker.count is only %u", kind,
-				 o->topic, o->worker_idx, p->worker_count);
-	misplaced = misplaced_option(o, is_writer);
-	if (misplaced)
-		return apus_fail(APUS_EINVAL, "%s \"%s\": %s", kind, o->topic, misplaced);
-	if (o->loans > LOANS_MAX)
+				 topic, worker_idx, p->worker_count);
+	return 0;
+}
+
+int apus_ctl_check_writer(const struct apus_participant *p, const struct apus_writer_options *o)
+{
+	const int rc = check_endpoint(p, "writer", o->topic, o->type, o->worker_idx);
+
+	if (rc == 0 && o->loans > LOANS_MAX)
 		return apus_fail(APUS_EINVAL, "writer \"%s\": loans is %u, and can be %u at most",
 				 o->topic, o->loans, LOANS_MAX);
-	if (o->filter_class &&
-	    (!o->filter_class[0] || strlen(o->filter_class) > APUS_CTL_CLASS_BYTES))
-		return apus_fail(APUS_EINVAL,
-				 "reader \"%s\": a filter class name has 1 to %d bytes", o->topic,
-				 APUS_CTL_CLASS_BYTES);
-	return 0;
+	return rc;
 }
 
 int apus_ctl_check_parameters(const char *topic, const char *expression,
@@ -73,7 +61,7 @@ int apus_ctl_check_parameters(const char *topic, const char *expression,
 	return 0;
 }
 
-int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_endpoint_options *o,
+int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_reader_options *o,
 			  const void *handle_out)
 {
 	int rc;
@@ -81,9 +69,16 @@ int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_en
 	if (!p || !handle_out)
 		return apus_fail(APUS_EINVAL,
 				 "a new reader needs a participant and a place for its handle");
-	rc = apus_dp_alive(p->fork_count) ? apus_ctl_check_options(p, o, false) : APUS_ECLOSED;
+	rc = apus_dp_alive(p->fork_count)
+		     ? check_endpoint(p, "reader", o->topic, o->type, o->worker_idx)
+		     : APUS_ECLOSED;
 	if (rc != 0)
 		return rc;
+	if (o->filter_class &&
+	    (!o->filter_class[0] || strlen(o->filter_class) > APUS_CTL_CLASS_BYTES))
+		return apus_fail(APUS_EINVAL,
+				 "reader \"%s\": a filter class name has 1 to %d bytes", o->topic,
+				 APUS_CTL_CLASS_BYTES);
 	return apus_ctl_check_parameters(o->topic, o->filter_expression, o->filter_parameters,
 					 o->filter_parameter_count);
 }
@@ -214,25 +209,24 @@ bool apus_ctl_type_is_final(const struct apus_type *type)
 	return type->extensibility == APUS_FINAL;
 }
 
-int apus_ctl_check_purpose(const char *topic, const struct apus_qos *qos,
-			   const struct apus_ctl_writer_purpose *purpose)
+int apus_ctl_check_durable(const struct apus_writer_options *o, const struct apus_qos *qos)
 {
-	if (purpose->stores > APUS_STORES_MAX)
-		return apus_fail(APUS_EINVAL, "writer \"%s\" can wait for %d stores at most", topic,
-				 APUS_STORES_MAX);
-	if ((purpose->stores || purpose->waits_for_stores_only) &&
+	if (o->stores > APUS_STORES_MAX)
+		return apus_fail(APUS_EINVAL, "writer \"%s\" can wait for %d stores at most",
+				 o->topic, APUS_STORES_MAX);
+	if ((o->stores || o->waits_for_stores_only) &&
 	    (qos->durability < APUS_TRANSIENT || qos->reliability != APUS_RELIABLE))
 		return apus_fail(
 			APUS_EQOS,
 			"writer \"%s\": to wait for stores, it must be reliable, and TRANSIENT or PERSISTENT",
-			topic);
-	if (purpose->stream && !*purpose->stream)
+			o->topic);
+	if (o->stream && !*o->stream)
 		return apus_fail(APUS_EINVAL, "writer \"%s\": the name of its stream is empty",
-				 topic);
-	if (purpose->stream && qos->coherent_access)
+				 o->topic);
+	if (o->stream && qos->coherent_access)
 		return apus_fail(
 			APUS_EQOS,
 			"writer \"%s\": a coherent set cannot come from several writers; use a stream or coherent access",
-			topic);
+			o->topic);
 	return 0;
 }

@@ -6,19 +6,16 @@
 
 #include "control/participant/core/participant.h"
 
-struct apus_ctl_writer_purpose;
-
-/** Checks the options other than QoS and filter expression. Returns 0 or APUS_EINVAL. */
-int apus_ctl_check_options(const struct apus_participant *p, const struct apus_endpoint_options *o,
-			   bool is_writer);
+/** Checks a writer's topic, type, worker and loans. Returns 0 or APUS_EINVAL. */
+int apus_ctl_check_writer(const struct apus_participant *p, const struct apus_writer_options *o);
 
 /** Refuses a NULL parameter of a filter, unless there are too many to read. Returns 0 or APUS_EINVAL. */
 int apus_ctl_check_parameters(const char *topic, const char *expression,
 			      const char *const *parameters, uint32_t count);
 
-/** Both checks, and that of the other arguments, for each step that creates a reader.
+/** Checks a reader's arguments, other than QoS and filter expression, for each step that creates it.
  *  Returns 0, APUS_EINVAL or APUS_ECLOSED. */
-int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_endpoint_options *o,
+int apus_ctl_check_reader(const struct apus_participant *p, const struct apus_reader_options *o,
 			  const void *handle_out);
 
 /** apus_qos_check() for an endpoint of `topic`. Returns 0 or APUS_EQOS. */
@@ -45,8 +42,7 @@ int apus_ctl_check_filter_name(const struct apus_participant *p,
  *  final. For a type with a bounded size. */
 bool apus_ctl_type_is_final(const struct apus_type *type);
 /** Checks a writer's options for stores and streams against its complete QoS. Returns 0, APUS_EINVAL or APUS_EQOS. */
-int apus_ctl_check_purpose(const char *topic, const struct apus_qos *qos,
-			   const struct apus_ctl_writer_purpose *purpose);
+int apus_ctl_check_durable(const struct apus_writer_options *o, const struct apus_qos *qos);
 
 /** user_data.c: checks USER_DATA, TOPIC_DATA and GROUP_DATA, which may be NULL. Returns 0 or an error. */
 int apus_ctl_check_data(const char *topic, const struct apus_endpoint_data *data);

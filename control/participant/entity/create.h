@@ -5,14 +5,12 @@
 
 #include "control/participant/entity/reader_kind.h"
 
-/** Copies a struct that begins with its size into a zeroed struct of this release. */
+/** Copies a struct that begins with its size into a struct of this release, and zeroes the rest. */
 int apus_ctl_read_options(const void *given, size_t min_bytes, void *out, size_t out_bytes);
-/** `o` must be zeroed, and gets all options in the layout of this release. */
+/** `*options_out` gets all options in the layout of this release, or zeros. */
 int apus_ctl_read_writer_options(const struct apus_writer_options *given,
-				 struct apus_endpoint_options *common_out,
-				 struct apus_writer_options *o);
+				 struct apus_writer_options *options_out);
 int apus_ctl_read_reader_options(const struct apus_reader_options *given,
-				 struct apus_endpoint_options *common_out,
-				 struct apus_ctl_reader_kind *kind_out);
+				 struct apus_reader_options *options_out);
 
 #endif

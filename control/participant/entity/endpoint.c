@@ -29,27 +29,17 @@ uint32_t apus_ctl_filter_context(const struct apus_participant *p,
 	return context;
 }
 
-int apus_ctl_domain_complete_qos(const struct apus_participant *p,
-				 const struct apus_endpoint_options *o, bool is_writer,
-				 struct apus_qos *qos)
+static int complete_qos(const struct apus_participant *p, const char *topic,
+			const struct apus_type *type, bool is_writer, struct apus_qos *qos)
 {
-	int rc;
+	const int rc = apus_ctl_check_qos(topic, qos, is_writer, NULL);
 
-	if (o->qos)
-		*qos = *o->qos;
-	else if (is_writer)
-		apus_qos_writer_default(qos);
-	else
-		apus_qos_reader_default(qos);
-	rc = apus_ctl_domain_join(p, o, is_writer, qos);
-	if (rc == 0)
-		rc = apus_ctl_check_qos(o->topic, qos, is_writer, NULL);
 	if (rc != 0)
 		return rc;
-	if (is_writer && qos->representation_count == 0 && o->type->bit_bound) /* see type.h */
+	if (is_writer && qos->representation_count == 0 && type->bit_bound) /* see type.h */
 		qos->representations[qos->representation_count++] =
-			o->type->bit_bound == 2 ? APUS_XCDR2 : APUS_XCDR1;
-	if (!apus_type_is_keyed(o->type))
+			type->bit_bound == 2 ? APUS_XCDR2 : APUS_XCDR1;
+	if (!apus_type_is_keyed(type))
 		qos->max_instances = 1;
 	else if (qos->max_instances == 0)
 		qos->max_instances = p->config.history_instances;
@@ -68,6 +58,32 @@ int apus_ctl_domain_complete_qos(const struct apus_participant *p,
 	if (qos->max_matches == 0)
 		qos->max_matches = p->config.matches_per_endpoint;
 	return 0;
+}
+
+int apus_ctl_complete_writer_qos(const struct apus_participant *p,
+				 const struct apus_writer_options *o, struct apus_qos *qos)
+{
+	int rc;
+
+	if (o->qos)
+		*qos = *o->qos;
+	else
+		apus_qos_writer_default(qos);
+	rc = apus_ctl_join_publisher(p, o, qos);
+	return rc ? rc : complete_qos(p, o->topic, o->type, true, qos);
+}
+
+int apus_ctl_complete_reader_qos(const struct apus_participant *p,
+				 const struct apus_reader_options *o, struct apus_qos *qos)
+{
+	int rc;
+
+	if (o->qos)
+		*qos = *o->qos;
+	else
+		apus_qos_reader_default(qos);
+	rc = apus_ctl_join_subscriber(p, o, qos);
+	return rc ? rc : complete_qos(p, o->topic, o->type, false, qos);
 }
 
 int apus_ctl_representation_of(const struct apus_qos *qos)
@@ -91,19 +107,19 @@ uint32_t apus_ctl_payload_bytes(const struct apus_participant *p, const struct a
 	return p->config.sample_bytes;
 }
 
-int apus_ctl_check_room(const struct apus_participant *p, const struct apus_endpoint_options *o,
-			const struct apus_qos *qos, bool is_writer)
+int apus_ctl_check_room(const struct apus_participant *p, const char *topic,
+			const struct apus_type *type, const struct apus_qos *qos, bool is_writer)
 {
-	size_t bytes = ((o->type->size_bytes + 3) & ~(size_t)3) + APUS_WIRE_ENCAP_BYTES;
-	uint32_t room = apus_ctl_payload_bytes(p, o->type, qos, is_writer);
+	size_t bytes = ((type->size_bytes + 3) & ~(size_t)3) + APUS_WIRE_ENCAP_BYTES;
+	uint32_t room = apus_ctl_payload_bytes(p, type, qos, is_writer);
 
-	if (!(o->type->plain_xcdr1 || o->type->plain_xcdr2) || bytes <= room ||
-	    apus_ctl_domain_unset_limits(p, o) & APUS_GROWS_SAMPLE_BYTES)
+	if (!(type->plain_xcdr1 || type->plain_xcdr2) || bytes <= room ||
+	    apus_ctl_domain_unset_limits(p, qos) & APUS_GROWS_SAMPLE_BYTES)
 		return 0;
 	return apus_fail(
 		APUS_ELIMIT,
 		"%s \"%s\": every sample has %zu bytes, more than max_sample_bytes (%u); raise it in the QoS or set sample.bytes",
-		is_writer ? "writer" : "reader", o->topic, bytes, room);
+		is_writer ? "writer" : "reader", topic, bytes, room);
 }
 
 int apus_ctl_explain(const struct apus_participant *p, const char *topic,

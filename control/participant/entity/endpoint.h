@@ -17,8 +17,8 @@ int apus_ctl_representation_of(const struct apus_qos *qos);
 uint32_t apus_ctl_payload_bytes(const struct apus_participant *p, const struct apus_type *type,
 				const struct apus_qos *qos, bool is_writer);
 /** Refuses a type whose samples all have one size, if that is too large. */
-int apus_ctl_check_room(const struct apus_participant *p, const struct apus_endpoint_options *o,
-			const struct apus_qos *qos, bool is_writer);
+int apus_ctl_check_room(const struct apus_participant *p, const char *topic,
+			const struct apus_type *type, const struct apus_qos *qos, bool is_writer);
 /** Records the cause if a step of creating an endpoint has not done so. */
 int apus_ctl_explain(const struct apus_participant *p, const char *topic,
 		     const struct apus_qos *qos, bool is_writer, int rc);

@@ -28,10 +28,11 @@ bool apus_ctl_domain_knows_class(const struct apus_participant *p, const char *n
 void apus_ctl_domain_drop_classes(struct apus_participant *p);
 
 /** endpoint.c: the QoS of an endpoint as it is created: with the presentation of its group, and capacities it
- *  leaves open from the configuration; what the type bounds is bounded by it. Returns 0 or as apus_writer_create(). */
-int apus_ctl_domain_complete_qos(const struct apus_participant *p,
-				 const struct apus_endpoint_options *o, bool is_writer,
-				 struct apus_qos *qos);
+ *  leaves open from the configuration; what the type bounds is bounded by it. Returns 0 or as apus_writer_new(). */
+int apus_ctl_complete_writer_qos(const struct apus_participant *p,
+				 const struct apus_writer_options *o, struct apus_qos *qos);
+int apus_ctl_complete_reader_qos(const struct apus_participant *p,
+				 const struct apus_reader_options *o, struct apus_qos *qos);
 /** qos.c: announces a reader with other GROUP_DATA. Under the control lock. */
 int apus_ctl_reader_set_group_data(struct apus_reader *reader, struct apus_bytes group_data);
 /** writer.c: deletes all writers and readers that are left. */
@@ -39,7 +40,9 @@ void apus_ctl_domain_delete_entities(struct apus_participant *p);
 
 /** groups.c: checks that an endpoint may join the group its options name, and gives its QoS the group's
  *  presentation. Returns 0 or APUS_EINVAL. */
-int apus_ctl_domain_join(const struct apus_participant *p, const struct apus_endpoint_options *o,
-			 bool is_writer, struct apus_qos *qos);
+int apus_ctl_join_publisher(const struct apus_participant *p, const struct apus_writer_options *o,
+			    struct apus_qos *qos);
+int apus_ctl_join_subscriber(const struct apus_participant *p, const struct apus_reader_options *o,
+			     struct apus_qos *qos);
 
 #endif

@@ -161,25 +161,28 @@ static int take_presentation(struct apus_qos *qos, uint8_t scope, bool coherent,
 	return 0;
 }
 
-int apus_ctl_domain_join(const struct apus_participant *p, const struct apus_endpoint_options *o,
-			 bool is_writer, struct apus_qos *qos)
+int apus_ctl_join_publisher(const struct apus_participant *p, const struct apus_writer_options *o,
+			    struct apus_qos *qos)
 {
-	const struct apus_publisher *w = o->publisher;
-	const struct apus_subscriber *r = o->subscriber;
+	const struct apus_publisher *g = o->publisher;
 
-	if (is_writer ? r != NULL : w != NULL)
+	if (g && (g->participant != p || g->worker_idx != o->worker_idx))
 		return apus_fail(APUS_EINVAL,
-				 "a writer joins a publisher, and a reader a subscriber");
-	if ((w && (w->participant != p || w->worker_idx != o->worker_idx)) ||
-	    (r && (r->participant != p || r->worker_idx != o->worker_idx)))
-		return apus_fail(
-			APUS_EINVAL,
-			"the publisher or subscriber belongs to another participant or worker");
-	if (w)
-		return take_presentation(qos, w->dp.access_scope, w->dp.coherent_access,
-					 w->dp.ordered_access);
-	if (r)
-		return take_presentation(qos, r->dp.access_scope, r->dp.coherent_access,
-					 r->dp.ordered_access);
-	return 0;
+				 "the publisher belongs to another participant or worker");
+	return g ? take_presentation(qos, g->dp.access_scope, g->dp.coherent_access,
+				     g->dp.ordered_access)
+		 : 0;
+}
+
+int apus_ctl_join_subscriber(const struct apus_participant *p, const struct apus_reader_options *o,
+			     struct apus_qos *qos)
+{
+	const struct apus_subscriber *g = o->subscriber;
+
+	if (g && (g->participant != p || g->worker_idx != o->worker_idx))
+		return apus_fail(APUS_EINVAL,
+				 "the subscriber belongs to another participant or worker");
+	return g ? take_presentation(qos, g->dp.access_scope, g->dp.coherent_access,
+				     g->dp.ordered_access)
+		 : 0;
 }

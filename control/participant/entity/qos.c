@@ -91,23 +91,23 @@ static struct apus_qos present(const struct apus_ctl_endpoint *e, bool own_repre
 	return qos;
 }
 
-/* The new QoS, complete. Under lock. */
-static int check(const struct apus_participant *p, const struct apus_endpoint_options *o,
-		 bool is_writer, struct apus_qos now, struct apus_qos *next_out, int *policy_out)
+/* Checks a change from `now` to `wanted`. `next` and `rc` are the results of completing `wanted`. */
+static int check(const char *topic, bool is_writer, const struct apus_qos *wanted,
+		 struct apus_qos now, const struct apus_qos *next, int rc, int *policy_out)
 {
-	int rc = apus_ctl_check_qos(o->topic, o->qos, is_writer, policy_out), policy;
+	const int invalid = apus_ctl_check_qos(topic, wanted, is_writer, policy_out);
+	int policy;
 
-	if (rc != 0)
-		return rc;
-	rc = apus_ctl_domain_complete_qos(p, o, is_writer, next_out);
-	policy = rc == 0 ? immutable(&now, next_out) : APUS_POLICY_PRESENTATION;
+	if (invalid != 0)
+		return invalid;
+	policy = rc == 0 ? immutable(&now, next) : APUS_POLICY_PRESENTATION;
 	if (policy == APUS_POLICY_NONE)
 		return 0;
 	*policy_out = policy;
 	if (rc != 0 && rc != APUS_EINVAL)
 		return rc;
 	return apus_fail(APUS_EIMMUTABLE, "%s \"%s\": the %s policy cannot change after creation",
-			 is_writer ? "writer" : "reader", o->topic, apus_policy_name(policy));
+			 is_writer ? "writer" : "reader", topic, apus_policy_name(policy));
 }
 
 /* --- announcing ------------------------------------------------------------------------------------ */
@@ -209,7 +209,7 @@ static int keep_override(const struct apus_writer *w, struct apus_qos *qos)
 int apus_writer_set_qos(struct apus_writer *writer, const struct apus_qos *qos, int *policy_out)
 {
 	struct apus_qos wanted, next;
-	struct apus_endpoint_options o = {.qos = &wanted};
+	struct apus_writer_options o = {.qos = &wanted};
 	int unused = APUS_POLICY_NONE, rc;
 
 	if (!writer || !qos)
@@ -229,9 +229,9 @@ int apus_writer_set_qos(struct apus_writer *writer, const struct apus_qos *qos, 
 		return rc;
 	apus_ctl_domain_await_room(writer->participant, true);
 	pthread_mutex_lock(&writer->participant->lock);
-	rc = check(writer->participant, &o, true,
-		   present(writer->endpoint, writer->own_representations), &next,
-		   policy_out ? policy_out : &unused);
+	rc = apus_ctl_complete_writer_qos(writer->participant, &o, &next);
+	rc = check(o.topic, true, &wanted, present(writer->endpoint, writer->own_representations),
+		   &next, rc, policy_out ? policy_out : &unused);
 	if (rc == 0)
 		rc = change_writer(writer, &next);
 	pthread_mutex_unlock(&writer->participant->lock);
@@ -292,7 +292,7 @@ static int change_reader(struct apus_reader *r, const struct apus_qos *next)
 int apus_reader_set_qos(struct apus_reader *reader, const struct apus_qos *qos, int *policy_out)
 {
 	struct apus_qos wanted, next;
-	struct apus_endpoint_options o = {.qos = &wanted};
+	struct apus_reader_options o = {.qos = &wanted};
 	int unused = APUS_POLICY_NONE, rc;
 
 	if (!reader || !qos)
@@ -309,9 +309,9 @@ int apus_reader_set_qos(struct apus_reader *reader, const struct apus_qos *qos, 
 		return rc;
 	apus_ctl_domain_await_room(reader->participant, false);
 	pthread_mutex_lock(&reader->participant->lock);
-	rc = check(reader->participant, &o, false,
-		   present(reader->endpoint, reader->own_representations), &next,
-		   policy_out ? policy_out : &unused);
+	rc = apus_ctl_complete_reader_qos(reader->participant, &o, &next);
+	rc = check(o.topic, false, &wanted, present(reader->endpoint, reader->own_representations),
+		   &next, rc, policy_out ? policy_out : &unused);
 	if (rc == 0)
 		rc = change_reader(reader, &next);
 	pthread_mutex_unlock(&reader->participant->lock);

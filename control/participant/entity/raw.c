@@ -214,14 +214,14 @@ static bool accept_change(void *user, uint32_t payload_bytes)
 }
 
 int apus_ctl_raw_reader_create(struct apus_participant *participant,
-			       const struct apus_endpoint_options *o,
-			       struct apus_ctl_reader_kind kind,
+			       const struct apus_reader_options *o,
 			       const struct apus_raw_handler *handler,
 			       struct apus_raw_reader **reader_out)
 {
 	APUS_DEFER_CANCEL;
 	struct apus_filter_error unreported,
-		*error = o && o->filter_error ? o->filter_error : &unreported;
+		*error = o->filter_error ? o->filter_error : &unreported;
+	struct apus_ctl_reader_kind kind = {0};
 	struct apus_raw_reader *r;
 	int rc = apus_ctl_check_reader(participant, o, reader_out);
 

@@ -71,7 +71,7 @@ static int prepare_reader(struct apus_participant *p, struct apus_reader *r,
 }
 
 static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
-			  const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			  const struct apus_reader_options *o, const struct apus_qos *qos,
 			  const struct apus_ctl_sink *sink)
 {
 	struct apus_dp_reader_config c;
@@ -79,7 +79,7 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 
 	configure_reader(p, r, qos, &c);
 	apus_ctl_reader_limits(p, o, &c);
-	c.hides_keys = apus_ctl_security_hides_keys(p, o);
+	c.hides_keys = apus_ctl_security_hides_keys(p, o->topic, o->type);
 	if (sink) {
 		c.sink = sink->deliver;
 		c.sink_accept = sink->accept;
@@ -96,13 +96,12 @@ static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 }
 
 static int reader_record(struct apus_participant *p, struct apus_reader *r,
-			 const struct apus_endpoint_options *o, const struct apus_qos *qos,
-			 const struct apus_endpoint_data *data)
+			 const struct apus_reader_options *o, const struct apus_qos *qos)
 {
 	char name[APUS_WIRE_NAME_BYTES + 1];
 	struct apus_wire_endpoint_source source = {
 		.guid = apus_reader_guid(r),
-		.data = data ? *data : (struct apus_endpoint_data){{0}},
+		.data = o->data ? *o->data : (struct apus_endpoint_data){{0}},
 		.topic = o->topic,
 		.type = o->type_name ? o->type_name : o->type->name,
 		.qos = qos,
@@ -156,8 +155,7 @@ static void name_reader(struct apus_reader *r)
 
 /* Under lock. The predicate passes on, also on failure. */
 static int register_reader(struct apus_participant *p, struct apus_reader *r,
-			   const struct apus_endpoint_options *o, const struct apus_qos *qos,
-			   const struct apus_ctl_reader_kind *kind,
+			   const struct apus_reader_options *o, const struct apus_qos *qos,
 			   struct apus_dp_predicate *predicate)
 {
 	struct apus_ctl_local local = {.owner = r,
@@ -166,9 +164,9 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 				       .match_limit = r->dp->config.match_max,
 				       .ignores_own = r->ignores_own,
 				       .board = &r->board};
-	int rc = reader_record(p, r, o, qos, kind->data);
+	int rc = reader_record(p, r, o, qos);
 
-	if (kind->never_blocks)
+	if (o->never_blocks)
 		p->scratch->traits |= APUS_TRAIT_NEVER_BLOCKS;
 	if (rc == 0 && o->filter_name && o->filter_expression && apus_ctl_announces_filter(r))
 		rc = apus_ctl_check_filter_name(p, p->scratch);
@@ -204,7 +202,7 @@ static int register_reader(struct apus_participant *p, struct apus_reader *r,
 
 /* Under lock. */
 static int build_reader(struct apus_participant *p, struct apus_reader *r,
-			const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			const struct apus_reader_options *o, const struct apus_qos *qos,
 			struct apus_ctl_reader_kind kind)
 {
 	struct apus_dp_predicate *predicate;
@@ -219,17 +217,17 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 		apus_ctl_filter_free(predicate);
 		return rc;
 	}
-	r->dp->defers_acks = kind.defers_acks;
+	r->dp->defers_acks = o->defers_acks;
 	r->dp->inbox.watch_list = kind.watch_list;
 	r->dp->inbox.history.instances.keeps_idle =
 		kind.watch_list && r->dp->key_plan->leaf_count == 1;
-	apus_ctl_resume_set_up(r, &kind);
-	return register_reader(p, r, o, qos, &kind, predicate);
+	apus_ctl_resume_set_up(r, o, &kind);
+	return register_reader(p, r, o, qos, predicate);
 }
 
 /* With its arena of values and the name of its filter class. NULL without memory. */
 static struct apus_reader *allocate_reader(struct apus_participant *p,
-					   const struct apus_endpoint_options *o)
+					   const struct apus_reader_options *o)
 {
 	const uint32_t value_bytes = apus_ctl_reader_value_bytes(p, o);
 	size_t class_bytes = o->filter_class ? strlen(o->filter_class) + 1 : 0;
@@ -267,7 +265,7 @@ static int check_last_value(const char *topic, const struct apus_qos *qos)
 }
 
 int apus_ctl_reader_create(struct apus_participant *participant,
-			   const struct apus_endpoint_options *options,
+			   const struct apus_reader_options *options,
 			   struct apus_ctl_reader_kind kind, struct apus_reader **reader_out)
 {
 	struct apus_reader *r;
@@ -277,12 +275,12 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 	apus_error_clear();
 	rc = apus_ctl_check_reader(participant, options, reader_out);
 	if (rc == 0)
-		rc = apus_ctl_check_data(options->topic, kind.data);
+		rc = apus_ctl_check_data(options->topic, options->data);
 	if (rc == 0)
-		rc = apus_ctl_domain_complete_qos(participant, options, false, &qos);
+		rc = apus_ctl_complete_reader_qos(participant, options, &qos);
 	if (rc == 0)
-		rc = apus_ctl_check_room(participant, options, &qos, false);
-	if (rc == 0 && kind.keeps_last_values)
+		rc = apus_ctl_check_room(participant, options->topic, options->type, &qos, false);
+	if (rc == 0 && options->last_value)
 		rc = check_last_value(options->topic, &qos);
 	if (rc != 0)
 		return rc;
@@ -293,9 +291,9 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 	r->worker = participant->workers[options->worker_idx];
 	r->type = options->type;
 	r->subscriber = options->subscriber;
-	r->keeps_last_values = kind.keeps_last_values;
+	r->keeps_last_values = options->last_value;
 	r->resumes = kind.resume != NULL;
-	r->ignores_own = kind.ignores_own;
+	r->ignores_own = options->ignores_own;
 	r->own_representations = qos.representation_count > 0;
 	r->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, false);

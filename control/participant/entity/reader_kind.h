@@ -8,7 +8,8 @@
 
 #include "control/participant/core/participant.h"
 
-#include <apus/options.h>
+#include <apus/raw.h>
+#include <apus/resume.h>
 
 /** Where a reader without a history delivers. */
 struct apus_ctl_sink {
@@ -17,12 +18,8 @@ struct apus_ctl_sink {
 	void *user;
 };
 
-/** What a reader has beyond struct apus_endpoint_options. All zero: an ordinary reader. */
+/** What a reader has beyond struct apus_reader_options. All zero: an ordinary reader. */
 struct apus_ctl_reader_kind {
-	const struct apus_endpoint_data *data;
-	const struct apus_watch_list *watch;
-	const struct apus_start *start;
-	bool keeps_last_values, ignores_own, never_blocks, defers_acks, is_recorder;
 	bool is_of_service; /* it joins no multicast group */
 	/* The steps set these. */
 	const struct apus_ctl_sink *sink;
@@ -32,18 +29,18 @@ struct apus_ctl_reader_kind {
 
 /** A step. Returns as apus_reader_new(). */
 typedef int apus_ctl_reader_step(struct apus_participant *participant,
-				 const struct apus_endpoint_options *options,
+				 const struct apus_reader_options *options,
 				 struct apus_ctl_reader_kind kind, struct apus_reader **reader_out);
 apus_ctl_reader_step apus_ctl_reader_create_watching, apus_ctl_reader_create_resuming,
 	apus_ctl_reader_create;
 
 /** Tells the data plane of a new reader how to treat stores. It takes `*kind->resume` over. */
-void apus_ctl_resume_set_up(struct apus_reader *reader, const struct apus_ctl_reader_kind *kind);
+void apus_ctl_resume_set_up(struct apus_reader *reader, const struct apus_reader_options *o,
+			    const struct apus_ctl_reader_kind *kind);
 
 /** Adds a sink, and calls the last step. */
 int apus_ctl_raw_reader_create(struct apus_participant *participant,
-			       const struct apus_endpoint_options *options,
-			       struct apus_ctl_reader_kind kind,
+			       const struct apus_reader_options *options,
 			       const struct apus_raw_handler *handler,
 			       struct apus_raw_reader **reader_out);
 

@@ -85,7 +85,7 @@ static bool needs_arena(const struct apus_type *type)
 }
 
 uint32_t apus_ctl_reader_value_bytes(const struct apus_participant *p,
-				     const struct apus_endpoint_options *o)
+				     const struct apus_reader_options *o)
 {
 	if (o->value_bytes || p->config.memory_growth)
 		return o->value_bytes;
@@ -93,13 +93,13 @@ uint32_t apus_ctl_reader_value_bytes(const struct apus_participant *p,
 }
 
 static bool keeps_all_within_budget(const struct apus_participant *p,
-				    const struct apus_endpoint_options *o)
+				    const struct apus_reader_options *o)
 {
 	return p->config.reader_has_ros_rules && !(o->qos && o->qos->max_samples_per_instance) &&
 	       !apus_ctl_config_is_set(&p->config, &p->config.history_samples_per_instance);
 }
 
-void apus_ctl_reader_limits(struct apus_participant *p, const struct apus_endpoint_options *o,
+void apus_ctl_reader_limits(struct apus_participant *p, const struct apus_reader_options *o,
 			    struct apus_dp_reader_config *c)
 {
 	struct apus_dp_history_options *h = &c->inbox.history;
@@ -109,7 +109,7 @@ void apus_ctl_reader_limits(struct apus_participant *p, const struct apus_endpoi
 	c->lend_any = p->config.shm_lend == APUS_CTL_LEND_ALL;
 	/* A kept value would hold its writer's buffer for ever. */
 	c->lent_max = c->inbox.last_value ? 0 : lent_max(p, c);
-	c->grows = apus_ctl_domain_unset_limits(p, o);
+	c->grows = apus_ctl_domain_unset_limits(p, o->qos);
 	if (!apus_type_is_keyed(c->type))
 		c->grows &= ~(uint32_t)APUS_GROWS_INSTANCES;
 	if (c->grows & APUS_GROWS_INSTANCES)

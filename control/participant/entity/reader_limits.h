@@ -7,11 +7,11 @@
 
 /** Completes a configuration whose limits are those of the completed QoS: raises the unset ones to
  *  their ceilings, and sets the limits that follow from them. */
-void apus_ctl_reader_limits(struct apus_participant *p, const struct apus_endpoint_options *o,
+void apus_ctl_reader_limits(struct apus_participant *p, const struct apus_reader_options *o,
 			    struct apus_dp_reader_config *c);
 
 /** The size of the arena of values that is reserved with the reader; 0 if none is. */
 uint32_t apus_ctl_reader_value_bytes(const struct apus_participant *p,
-				     const struct apus_endpoint_options *o);
+				     const struct apus_reader_options *o);
 
 #endif

@@ -5,15 +5,16 @@
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/reader_kind.h"
 
-void apus_ctl_resume_set_up(struct apus_reader *reader, const struct apus_ctl_reader_kind *kind)
+void apus_ctl_resume_set_up(struct apus_reader *reader, const struct apus_reader_options *o,
+			    const struct apus_ctl_reader_kind *kind)
 {
 	const struct apus_dp_durable_options options = {
 		.on_news = apus_ctl_request_on_news,
 		.user = reader->participant,
 		.start = kind->resume ? *kind->resume : NULL,
-		.is_recorder = kind->is_recorder,
-		.has_group_data = kind->data && kind->data->group_data.bytes,
-		.watches = kind->watch && !kind->keeps_last_values,
+		.is_recorder = o->is_recorder,
+		.has_group_data = o->data && o->data->group_data.bytes,
+		.watches = o->watch && !o->last_value,
 	};
 
 	apus_dp_durable_set_up(reader, &options);
@@ -22,7 +23,7 @@ void apus_ctl_resume_set_up(struct apus_reader *reader, const struct apus_ctl_re
 }
 
 /* What the options lack, or NULL. */
-static const char *lacks_for_resuming(const struct apus_endpoint_options *o)
+static const char *lacks_for_resuming(const struct apus_reader_options *o)
 {
 	const struct apus_qos *qos = o->qos;
 
@@ -36,13 +37,14 @@ static const char *lacks_for_resuming(const struct apus_endpoint_options *o)
 }
 
 int apus_ctl_reader_create_resuming(struct apus_participant *participant,
-				    const struct apus_endpoint_options *options,
+				    const struct apus_reader_options *options,
 				    struct apus_ctl_reader_kind kind,
 				    struct apus_reader **reader_out)
 {
-	const struct apus_start *start = kind.start;
+	const struct apus_start *start = options->resume;
+	struct apus_reader_options o = *options;
 	struct apus_dp_resume *p;
-	struct apus_endpoint_data all = kind.data ? *kind.data : (struct apus_endpoint_data){0};
+	struct apus_endpoint_data all = o.data ? *o.data : (struct apus_endpoint_data){0};
 	uint8_t room[APUS_ENDPOINT_DATA_BYTES_MAX];
 	struct apus_feed_request request;
 	const char *lack;
@@ -61,9 +63,9 @@ int apus_ctl_reader_create_resuming(struct apus_participant *participant,
 	if (rc == 0) {
 		apus_dp_start_request(p, &request);
 		all.group_data = apus_ctl_request_encode(&request, true, room);
-		kind.data = &all;
+		o.data = &all;
 		kind.resume = &p;
-		rc = apus_ctl_reader_create(participant, options, kind, reader_out);
+		rc = apus_ctl_reader_create(participant, &o, kind, reader_out);
 	}
 	apus_dp_start_destroy(p);
 	return rc;

@@ -51,26 +51,22 @@ static void set_defaults(bool is_writer, struct apus_qos *qos_out)
 	(is_writer ? apus_qos_writer_default : apus_qos_reader_default)(qos_out);
 }
 
-int apus_ctl_rules_apply(const struct apus_participant *p,
-			 const struct apus_endpoint_options **options, bool is_writer,
-			 struct apus_ctl_ruled *room)
+int apus_ctl_rules_apply(const struct apus_participant *p, const char *topic, bool is_writer,
+			 const struct apus_qos **qos, struct apus_qos *room)
 {
 	static struct apus_log_site site = {.keeps_all = true};
-	const struct apus_endpoint_options *o = *options;
 	int rc = 0;
 
-	if (!apus_participant_profiles(p) || !o || !o->topic || !apus_dp_alive(p->fork_count))
+	if (!apus_participant_profiles(p) || !topic || !apus_dp_alive(p->fork_count))
 		return 0;
-	room->options = *o;
-	room->options.qos = &room->qos;
-	*options = &room->options;
-	if (o->qos) {
-		room->qos = *o->qos;
+	if (*qos) {
+		*room = **qos;
 	} else {
-		set_defaults(is_writer, &room->qos);
-		rc = apply(p, APUS_QOS_DEFAULTS, o->topic, is_writer, &room->qos, &site);
+		set_defaults(is_writer, room);
+		rc = apply(p, APUS_QOS_DEFAULTS, topic, is_writer, room, &site);
 	}
-	return rc ? rc : apply(p, APUS_QOS_OVERRIDES, o->topic, is_writer, &room->qos, &site);
+	*qos = room;
+	return rc ? rc : apply(p, APUS_QOS_OVERRIDES, topic, is_writer, room, &site);
 }
 
 int apus_ctl_rules_reapply(const struct apus_participant *p, const char *topic, bool is_writer,

@@ -6,17 +6,10 @@
 
 #include "control/participant/entity/entities.h"
 
-/** Room for options that a rule has changed. */
-struct apus_ctl_ruled {
-	struct apus_endpoint_options options;
-	struct apus_qos qos;
-};
-
-/** Points `*options` into `room` if there are rules. Bad arguments are left to the later checks.
+/** Points `*qos`, which may be NULL, to `room` if there are rules. Bad arguments are left to the later checks.
  *  The caller holds no lock. Returns 0, or APUS_EQOS if a rule makes the QoS contradict itself. */
-int apus_ctl_rules_apply(const struct apus_participant *p,
-			 const struct apus_endpoint_options **options, bool is_writer,
-			 struct apus_ctl_ruled *room);
+int apus_ctl_rules_apply(const struct apus_participant *p, const char *topic, bool is_writer,
+			 const struct apus_qos **qos, struct apus_qos *room);
 
 /** Keeps an override in force when the program changes an endpoint's QoS. Returns as above. */
 int apus_ctl_rules_reapply(const struct apus_participant *p, const char *topic, bool is_writer,

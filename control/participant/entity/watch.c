@@ -237,7 +237,7 @@ static void free_condition(const struct condition *c)
 }
 
 /* The caller frees `*out`, also after an error. */
-static int make_condition(const struct apus_participant *p, const struct apus_endpoint_options *o,
+static int make_condition(const struct apus_participant *p, const struct apus_reader_options *o,
 			  struct condition *out)
 {
 	struct apus_dp_predicate *predicate;
@@ -482,11 +482,11 @@ int64_t apus_reader_set_filter(struct apus_reader *reader, const char *expressio
 						  NULL, error_out);
 	result = make_condition(
 		reader->participant,
-		&(struct apus_endpoint_options){.type = reader->type,
-						.filter_expression = expression,
-						.filter_parameters = parameters,
-						.filter_parameter_count = parameter_count,
-						.filter_error = error_out},
+		&(struct apus_reader_options){.type = reader->type,
+					      .filter_expression = expression,
+					      .filter_parameters = parameters,
+					      .filter_parameter_count = parameter_count,
+					      .filter_error = error_out},
 		&condition);
 	pthread_mutex_lock(&reader->watch->lock);
 	if (result == 0)
@@ -511,7 +511,7 @@ static const char *only_key(const struct apus_type *type)
 	return count == 1 ? name : NULL;
 }
 
-static int choose_member(struct apus_ctl_watch_list *list, const struct apus_endpoint_options *o,
+static int choose_member(struct apus_ctl_watch_list *list, const struct apus_reader_options *o,
 			 const char *member)
 {
 	const struct apus_value zero = {.kind = APUS_VALUE_SIGNED};
@@ -540,7 +540,7 @@ static int choose_member(struct apus_ctl_watch_list *list, const struct apus_end
 	return list->member ? 0 : APUS_ENOMEM;
 }
 
-static int create(struct apus_participant *p, struct apus_endpoint_options o,
+static int create(struct apus_participant *p, struct apus_reader_options o,
 		  struct apus_ctl_reader_kind kind, struct apus_ctl_watch_list *list,
 		  struct apus_reader **reader_out)
 {
@@ -554,10 +554,10 @@ static int create(struct apus_participant *p, struct apus_endpoint_options o,
 	o.filter_parameter_count = list->condition.parameter_count;
 	o.filter_error = &error;
 	/* A last-value reader keeps the values of all keys itself, and a resuming one follows a stream. */
-	list->wants_values = !kind.keeps_last_values && !kind.start && o.qos &&
+	list->wants_values = !o.last_value && !o.resume && o.qos &&
 			     o.qos->durability != APUS_VOLATILE &&
 			     o.qos->reliability == APUS_RELIABLE;
-	if (!kind.keeps_last_values)
+	if (!o.last_value)
 		rc = compile_by_key(p, o.type, list, list->keys, &list->by_key);
 	kind.watch_list = list->by_key;
 	if (rc == 0)
@@ -577,12 +577,12 @@ static int create(struct apus_participant *p, struct apus_endpoint_options o,
 }
 
 int apus_ctl_reader_create_watching(struct apus_participant *participant,
-				    const struct apus_endpoint_options *options,
+				    const struct apus_reader_options *options,
 				    struct apus_ctl_reader_kind kind,
 				    struct apus_reader **reader_out)
 {
 	APUS_DEFER_CANCEL;
-	const struct apus_watch_list *watch = kind.watch;
+	const struct apus_watch_list *watch = options->watch;
 	struct apus_ctl_watch_list *list;
 	int rc;
 

@@ -27,7 +27,7 @@
 #include <string.h>
 
 static void configure_writer(struct apus_participant *p, struct apus_writer *w,
-			     const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			     const struct apus_writer_options *o, const struct apus_qos *qos,
 			     struct apus_dp_writer_config *c)
 {
 	bool keyed = w->key_plan->max_bytes != 0;
@@ -104,17 +104,17 @@ static bool needs_write_ring(const struct apus_participant *p, const struct apus
 }
 
 static int make_dp_writer(struct apus_participant *p, struct apus_writer *w,
-			  const struct apus_endpoint_options *o, const struct apus_qos *qos,
+			  const struct apus_writer_options *o, const struct apus_qos *qos,
 			  struct apus_ctl_writer_purpose purpose)
 {
 	struct apus_dp_writer_config c = {.role = (uint8_t)purpose.role,
 					  .reply_depth = purpose.reply_depth,
-					  .stores = (uint8_t)(purpose.stores ? purpose.stores : 1),
-					  .waits_for_stores_only = purpose.waits_for_stores_only};
+					  .stores = (uint8_t)(o->stores ? o->stores : 1),
+					  .waits_for_stores_only = o->waits_for_stores_only};
 	int rc;
 
-	if (purpose.stream) {
-		c.stream = apus_stream_guid(o->topic, purpose.stream);
+	if (o->stream) {
+		c.stream = apus_stream_guid(o->topic, o->stream);
 		w->answers = calloc(1, sizeof(*w->answers));
 		if (!w->answers)
 			return APUS_ENOMEM;
@@ -146,14 +146,12 @@ static void unregister_writer(struct apus_writer *w)
 
 /* Under lock. */
 static int register_writer(struct apus_participant *p, struct apus_writer *w,
-			   const struct apus_endpoint_options *o, const struct apus_qos *qos,
-			   const struct apus_endpoint_data *data,
-			   const struct apus_guid *sole_reader)
+			   const struct apus_writer_options *o, const struct apus_qos *qos)
 {
 	struct apus_wire_endpoint_source source = {
 		.guid = apus_writer_guid(w),
 		.is_writer = true,
-		.data = data ? *data : (struct apus_endpoint_data){{0}},
+		.data = o->data ? *o->data : (struct apus_endpoint_data){{0}},
 		.traits = (qos->representation_count ? 0 : APUS_TRAITS_FOR_XCDR2) |
 			  (w->is_feed ? APUS_TRAIT_FEED : 0) |
 			  (w->dp->config.waits_for_stores_only ? APUS_TRAIT_STORES_ONLY : 0),
@@ -171,8 +169,8 @@ static int register_writer(struct apus_participant *p, struct apus_writer *w,
 				       .type = w->type,
 				       .match_limit = w->dp->config.match_max,
 				       .board = &w->board,
-				       .sole_peer =
-					       sole_reader ? *sole_reader : (struct apus_guid){{0}},
+				       .sole_peer = o->sole_reader ? *o->sole_reader
+								   : (struct apus_guid){{0}},
 				       .context = apus_ctl_filter_context(p, w->worker)};
 	int rc = apus_ctl_make_record(p, &source);
 
@@ -210,8 +208,7 @@ static void free_writer(struct apus_writer *w)
 }
 
 int apus_ctl_writer_create(struct apus_participant *participant,
-			   const struct apus_endpoint_options *options,
-			   const struct apus_endpoint_data *data,
+			   const struct apus_writer_options *options,
 			   struct apus_ctl_writer_purpose purpose, struct apus_writer **writer_out)
 {
 	APUS_DEFER_CANCEL;
@@ -225,11 +222,11 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	if (!apus_dp_alive(participant->fork_count))
 		return APUS_ECLOSED;
 	apus_error_clear();
-	rc = apus_ctl_check_options(participant, options, true);
+	rc = apus_ctl_check_writer(participant, options);
 	if (rc == 0)
-		rc = apus_ctl_check_data(options->topic, data);
+		rc = apus_ctl_check_data(options->topic, options->data);
 	if (rc == 0)
-		rc = apus_ctl_domain_complete_qos(participant, options, true, &qos);
+		rc = apus_ctl_complete_writer_qos(participant, options, &qos);
 	if (rc == 0 && options->loans && !apus_wire_has_sequence(options->type) &&
 	    !apus_wire_says_plain(options->type, apus_ctl_representation_of(&qos) == APUS_XCDR2))
 		rc = apus_wire_fail_layout(
@@ -237,9 +234,9 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 			"loans need a type with a sequence, or one whose memory layout is its wire format",
 			options->type, apus_ctl_representation_of(&qos));
 	if (rc == 0)
-		rc = apus_ctl_check_purpose(options->topic, &qos, &purpose);
+		rc = apus_ctl_check_durable(options, &qos);
 	if (rc == 0)
-		rc = apus_ctl_check_room(participant, options, &qos, true);
+		rc = apus_ctl_check_room(participant, options->topic, options->type, &qos, true);
 	if (rc != 0)
 		return rc;
 	w = calloc(1, sizeof(*w));
@@ -265,9 +262,10 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	w->fork_count = participant->fork_count;
 	apus_ctl_domain_await_room(participant, true);
 	pthread_mutex_lock(&participant->lock);
-	rc = apus_dp_keyplan_acquire(w->type, APUS_DP_KEY_BYTES_MAX,
-				     apus_ctl_security_hides_keys(participant, options),
-				     &w->key_plan);
+	rc = apus_dp_keyplan_acquire(
+		w->type, APUS_DP_KEY_BYTES_MAX,
+		apus_ctl_security_hides_keys(participant, options->topic, options->type),
+		&w->key_plan);
 	if (rc == 0 && w->loan_max && apus_wire_has_sequence(w->type) &&
 	    !(w->lent = calloc(w->loan_max, sizeof(*w->lent))))
 		rc = APUS_ENOMEM;
@@ -276,7 +274,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	if (rc == 0 && !purpose.role && needs_write_ring(participant, w))
 		rc = apus_dp_write_ring_create(w, participant->config.send_ring_bytes);
 	if (rc == 0)
-		rc = register_writer(participant, w, options, &qos, data, purpose.sole_reader);
+		rc = register_writer(participant, w, options, &qos);
 	if (rc == 0) {
 		w->next = participant->writers;
 		w->link = &participant->writers;

@@ -63,7 +63,7 @@ static void divide_among_clients(struct apus_dp_cache_limits *l)
 }
 
 void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_writer *w,
-			    const struct apus_endpoint_options *o, struct apus_dp_writer_config *c)
+			    const struct apus_writer_options *o, struct apus_dp_writer_config *c)
 {
 	struct apus_dp_cache_limits *l = &c->cache;
 	const uint32_t default_samples = l->max_samples;
@@ -72,7 +72,7 @@ void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_
 		apus_ctl_config_is_set(&p->config, &p->config.history_samples_per_instance);
 	bool count_is_set;
 
-	l->grows = apus_ctl_domain_unset_limits(p, o);
+	l->grows = apus_ctl_domain_unset_limits(p, o->qos);
 	count_is_set =
 		!(l->grows & APUS_GROWS_INSTANCES) || (!l->key_bytes_max && per_instance_is_set);
 	if (!l->key_bytes_max)

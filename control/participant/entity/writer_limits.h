@@ -7,24 +7,19 @@
 
 /** What a writer is for, beyond its public options. All zero: an ordinary topic. */
 struct apus_ctl_writer_purpose {
-	const struct apus_guid *sole_reader;
 	enum apus_dp_writer_role role;
 	uint32_t reply_depth;
 	bool is_feed;
-	bool waits_for_stores_only; /* these three as in struct apus_writer_options */
-	uint32_t stores;
-	const char *stream;
 };
 
-/** apus_writer_create_with_data() for a purpose. */
+/** apus_writer_new() for a purpose. */
 int apus_ctl_writer_create(struct apus_participant *participant,
-			   const struct apus_endpoint_options *options,
-			   const struct apus_endpoint_data *data,
+			   const struct apus_writer_options *options,
 			   struct apus_ctl_writer_purpose purpose, struct apus_writer **writer_out);
 
 /** Completes a configuration whose limits are those of the completed QoS: raises the unset ones to
  *  their ceilings, and adds the slots for shared memory and devices. */
 void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_writer *w,
-			    const struct apus_endpoint_options *o, struct apus_dp_writer_config *c);
+			    const struct apus_writer_options *o, struct apus_dp_writer_config *c);
 
 #endif

@@ -13,18 +13,24 @@ struct apus_replier {
 	struct apus_ctl_service service;
 };
 
-int apus_ctl_replier_create(struct apus_participant *participant,
-			    const struct apus_service_options *options,
-			    struct apus_ctl_reader_kind kind, struct apus_replier **replier_out)
+int apus_replier_new(struct apus_participant *participant, const char *name,
+		     const struct apus_reader_options *requests,
+		     const struct apus_writer_options *replies, struct apus_replier **replier_out)
 {
 	APUS_DEFER_CANCEL;
+	struct apus_ctl_service_options o;
 	struct apus_replier *replier;
 	int rc;
 
+	if (!participant || !replier_out)
+		return apus_fail_argument();
+	rc = apus_ctl_service_read(name, replies, requests, &o);
+	if (rc != 0)
+		return rc;
 	replier = calloc(1, sizeof(*replier));
 	if (!replier)
 		return apus_fail(APUS_ENOMEM, "there is no memory for a replier");
-	rc = apus_ctl_service_init(&replier->service, participant, options, kind, false);
+	rc = apus_ctl_service_init(&replier->service, participant, o, false);
 	if (rc != 0)
 		free(replier);
 	else

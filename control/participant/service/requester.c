@@ -48,29 +48,35 @@ static void admit_only_own_replies(struct apus_requester *rq)
 	apus_dp_worker_end_turn(r->worker);
 }
 
-int apus_ctl_requester_create(struct apus_participant *participant,
-			      const struct apus_service_options *options,
-			      struct apus_ctl_reader_kind kind,
-			      struct apus_requester **requester_out)
+int apus_requester_new(struct apus_participant *participant, const char *name,
+		       const struct apus_writer_options *requests,
+		       const struct apus_reader_options *replies, uint32_t max_pending,
+		       struct apus_requester **requester_out)
 {
 	APUS_DEFER_CANCEL;
+	struct apus_ctl_service_options o;
 	struct apus_requester *rq;
 	uint32_t capacity;
 	int rc;
 
-	if (options->max_pending > PENDING_MAX)
+	if (!participant || !requester_out)
+		return apus_fail_argument();
+	rc = apus_ctl_service_read(name, requests, replies, &o);
+	if (rc != 0)
+		return rc;
+	if (max_pending > PENDING_MAX)
 		return apus_fail(APUS_EINVAL, "max_pending is %u, and can be %d at most",
-				 options->max_pending, PENDING_MAX);
-	if ((options->reply.qos && options->reply.qos->coherent_access) ||
-	    (options->reply.subscriber && options->reply.subscriber->dp.coherent_access))
+				 max_pending, PENDING_MAX);
+	if ((o.reader.qos && o.reader.qos->coherent_access) ||
+	    (o.reader.subscriber && o.reader.subscriber->dp.coherent_access))
 		return apus_fail(APUS_EQOS, "a requester cannot have coherent access to replies");
-	capacity = options->max_pending ? options->max_pending : PENDING_DEFAULT;
+	capacity = max_pending ? max_pending : PENDING_DEFAULT;
 	rq = calloc(1, sizeof(*rq) + capacity * (sizeof(*rq->pending) + sizeof(*rq->replies)));
 	if (!rq)
 		return apus_fail(APUS_ENOMEM, "there is no memory for a requester");
 	rq->capacity = capacity;
 	rq->replies = (struct apus_sample *)(rq->pending + capacity);
-	rc = apus_ctl_service_init(&rq->service, participant, options, kind, true);
+	rc = apus_ctl_service_init(&rq->service, participant, o, true);
 	if (rc != 0) {
 		free(rq);
 		return rc;

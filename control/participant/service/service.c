@@ -3,88 +3,105 @@
 #include "control/participant/service/service.h"
 
 #include "base/error.h"
-#include "control/participant/entity/reader_kind.h"
+#include "control/participant/entity/create.h"
 #include "control/participant/entity/rules.h"
 #include "control/participant/entity/writer_limits.h"
 
 #include <stdio.h>
 
-/* Complete options of one endpoint, and what they point to. */
+int apus_ctl_service_read(const char *name, const struct apus_writer_options *writer,
+			  const struct apus_reader_options *reader,
+			  struct apus_ctl_service_options *out)
+{
+	const struct apus_writer_options *w = &out->writer;
+	const struct apus_reader_options *r = &out->reader;
+	int rc = apus_ctl_read_writer_options(writer, &out->writer);
+
+	if (rc == 0)
+		rc = apus_ctl_read_reader_options(reader, &out->reader);
+	if (rc != 0)
+		return rc;
+	if (w->sole_reader || w->stores || w->waits_for_stores_only || w->stream)
+		return apus_fail(
+			APUS_EINVAL,
+			"a service takes no sole_reader, stores, waits_for_stores_only or stream; leave them zero");
+	if (r->resume || r->last_value || r->defers_acks || r->is_recorder)
+		return apus_fail(
+			APUS_EINVAL,
+			"a service takes no resume, last_value, defers_acks or is_recorder; leave them zero");
+	out->name = name;
+	return 0;
+}
+
+/* What the complete options of one endpoint point to. */
 struct endpoint {
-	struct apus_endpoint_options options;
-	struct apus_qos qos;
-	struct apus_ctl_ruled ruled;
-	char topic[APUS_WIRE_NAME_BYTES + 2]; /* a name that is cut here is still refused */
+	const char *topic;
+	const struct apus_qos *qos;
+	struct apus_qos defaults, ruled;
+	char name[APUS_WIRE_NAME_BYTES + 2]; /* a name that is cut here is still refused */
 };
 
-static int complete(struct endpoint *e, const struct apus_participant *p,
-		    const struct apus_service_options *o, bool is_request, bool is_writer)
+static int complete(struct endpoint *e, const struct apus_participant *p, const char *name,
+		    bool is_request, bool is_writer)
 {
-	const struct apus_endpoint_options *ruled = &e->options;
-	int rc;
-
-	e->options = is_request ? o->request : o->reply;
-	if (!e->options.topic) {
-		snprintf(e->topic, sizeof(e->topic), "%s_%s", o->name,
-			 is_request ? "Request" : "Reply");
-		e->options.topic = e->topic;
+	if (!e->topic) {
+		snprintf(e->name, sizeof(e->name), "%s_%s", name, is_request ? "Request" : "Reply");
+		e->topic = e->name;
 	}
-	if (!e->options.qos) {
-		(is_writer ? apus_qos_writer_default : apus_qos_reader_default)(&e->qos);
-		e->qos.reliability = APUS_RELIABLE;
-		e->qos.history = APUS_KEEP_ALL;
-		e->options.qos = &e->qos;
+	if (!e->qos) {
+		(is_writer ? apus_qos_writer_default : apus_qos_reader_default)(&e->defaults);
+		e->defaults.reliability = APUS_RELIABLE;
+		e->defaults.history = APUS_KEEP_ALL;
+		e->qos = &e->defaults;
 	}
-	rc = apus_ctl_rules_apply(p, &ruled, is_writer, &e->ruled);
-	e->options.qos = ruled->qos;
-	return rc;
+	return apus_ctl_rules_apply(p, e->topic, is_writer, &e->qos, &e->ruled);
 }
 
 /* The depth of a replier applies to each client. It is not announced, because a reader would infer
  * from it that the replies to other clients have replaced its own. */
 static uint32_t take_depth(struct endpoint *e)
 {
-	struct apus_qos of_client = *e->options.qos;
+	struct apus_qos of_client = *e->qos;
 
 	of_client.max_samples = 0; /* it limits all clients together, and may be below the depth */
 	if (of_client.history != APUS_KEEP_LAST || apus_qos_check(&of_client, true, NULL))
 		return 0;
-	e->qos = *e->options.qos;
-	e->qos.history = APUS_KEEP_ALL;
-	e->options.qos = &e->qos;
-	return e->qos.depth;
+	e->defaults = *e->qos;
+	e->defaults.history = APUS_KEEP_ALL;
+	e->qos = &e->defaults;
+	return e->defaults.depth;
 }
 
 int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_participant *participant,
-			  const struct apus_service_options *options,
-			  struct apus_ctl_reader_kind kind, bool is_requester)
+			  struct apus_ctl_service_options o, bool is_requester)
 {
 	struct apus_ctl_writer_purpose purpose = {.role = is_requester ? APUS_DP_WRITES_REQUESTS
 								       : APUS_DP_WRITES_REPLIES};
-	struct endpoint in, out;
+	const struct apus_ctl_reader_kind kind = {.is_of_service = true};
+	struct endpoint in = {o.reader.topic, o.reader.qos}, out = {o.writer.topic, o.writer.qos};
 	int rc;
 
-	if (!options->name && !(options->request.topic && options->reply.topic))
+	if (!o.name && !(in.topic && out.topic))
 		return apus_fail(APUS_EINVAL,
 				 "a service needs a name, or the names of both topics");
-	if (options->request.worker_idx != options->reply.worker_idx)
+	if (o.writer.worker_idx != o.reader.worker_idx)
 		return apus_fail(APUS_EINVAL,
 				 "both endpoints of a service need the same worker_idx");
-	rc = complete(&out, participant, options, is_requester, true);
+	rc = complete(&out, participant, o.name, is_requester, true);
 	if (rc == 0)
-		rc = complete(&in, participant, options, !is_requester, false);
+		rc = complete(&in, participant, o.name, !is_requester, false);
 	if (rc != 0)
 		return rc;
 	if (!is_requester)
 		purpose.reply_depth = take_depth(&out);
-	rc = apus_ctl_writer_create(participant, &out.options,
-				    is_requester ? options->request_data : options->reply_data,
-				    purpose, &service->writer);
+	o.writer.topic = out.topic;
+	o.writer.qos = out.qos;
+	o.reader.topic = in.topic;
+	o.reader.qos = in.qos;
+	rc = apus_ctl_writer_create(participant, &o.writer, purpose, &service->writer);
 	if (rc != 0)
 		return rc;
-	kind.data = is_requester ? options->reply_data : options->request_data;
-	kind.is_of_service = true;
-	rc = apus_ctl_reader_create_watching(participant, &in.options, kind, &service->reader);
+	rc = apus_ctl_reader_create_watching(participant, &o.reader, kind, &service->reader);
 	if (rc != 0)
 		apus_writer_destroy(service->writer);
 	return rc;

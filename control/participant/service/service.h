@@ -12,20 +12,21 @@ struct apus_ctl_service {
 	struct apus_reader *reader;
 };
 
-/** Creates both endpoints of one side, or neither. Returns as apus_writer_create(). */
-int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_participant *participant,
-			  const struct apus_service_options *options,
-			  struct apus_ctl_reader_kind kind, bool is_requester);
-void apus_ctl_service_fini(struct apus_ctl_service *service);
+/** The options of one side of a service. */
+struct apus_ctl_service_options {
+	const char *name;
+	struct apus_writer_options writer;
+	struct apus_reader_options reader;
+};
 
-/** The public constructors, with further options for the side's reader. */
-int apus_ctl_requester_create(struct apus_participant *participant,
-			      const struct apus_service_options *options,
-			      struct apus_ctl_reader_kind kind,
-			      struct apus_requester **requester_out);
-int apus_ctl_replier_create(struct apus_participant *participant,
-			    const struct apus_service_options *options,
-			    struct apus_ctl_reader_kind kind, struct apus_replier **replier_out);
+/** Reads a program's options, and refuses those that no service takes. Returns 0, APUS_EINVAL or APUS_ENOTSUP. */
+int apus_ctl_service_read(const char *name, const struct apus_writer_options *writer,
+			  const struct apus_reader_options *reader,
+			  struct apus_ctl_service_options *out);
+/** Creates both endpoints of one side, or neither. Returns as apus_writer_new(). */
+int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_participant *participant,
+			  struct apus_ctl_service_options o, bool is_requester);
+void apus_ctl_service_fini(struct apus_ctl_service *service);
 
 /** The end of a time-out that starts now. */
 static inline struct apus_mono apus_ctl_service_deadline(int64_t timeout_ns)

@@ -14,7 +14,8 @@
 #include <apus/cpp/result.hpp>
 #include <apus/cpp/status.hpp>
 #include <apus/cpp/type.hpp>
-#include <apus/options.h>
+#include <apus/raw.h>
+#include <apus/resume.h>
 #include <apus/group.h>
 #include <apus/profile.h>
 #include <apus/status.h>
@@ -234,8 +235,7 @@ public:
 	Status end_access() const noexcept { return Status(apus_subscriber_end_access(native())); }
 };
 
-/** The options of <apus/options.h> that few endpoints need. Used during creation
- *  only. */
+/** The options that few endpoints need. Used during creation only. */
 struct WriterOptions {
 	uint32_t loans = 0;
 	uint32_t worker_idx = 0;

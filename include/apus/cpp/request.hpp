@@ -84,20 +84,32 @@ private:
 namespace detail
 {
 
-template <class Side, class Request, class Reply, class Handle>
-Result<Side> create_service(int (*create)(apus_participant *, const apus_service_options *,
-					  Handle **),
-			    const Participant &participant, const std::string &name,
-			    apus_service_options options)
+template <class T, class Native>
+Native side_options(const apus_endpoint_options &given, const apus_endpoint_data *data) noexcept
 {
-	Handle *handle;
+	Native native = {};
 
-	options.name = name.c_str();
-	options.request.type = type_of<Request>();
-	options.reply.type = type_of<Reply>();
-	if (int code = create(participant.native(), &options, &handle))
-		return Error(code);
-	return Side(handle, participant.share());
+	native.size = sizeof(native);
+	native.topic = given.topic;
+	native.type = type_of<T>();
+	native.type_name = given.type_name;
+	native.qos = given.qos;
+	native.data = data;
+	native.worker_idx = given.worker_idx;
+	if constexpr (std::is_same_v<Native, apus_writer_options>) {
+		native.publisher = given.publisher;
+		native.loans = given.loans;
+	} else {
+		native.subscriber = given.subscriber;
+		native.value_bytes = given.value_bytes;
+		native.filter_expression = given.filter_expression;
+		native.filter_name = given.filter_name;
+		native.filter_class = given.filter_class;
+		native.filter_error = given.filter_error;
+		native.filter_parameters = given.filter_parameters;
+		native.filter_parameter_count = given.filter_parameter_count;
+	}
+	return native;
 }
 
 } // namespace detail
@@ -112,8 +124,16 @@ public:
 	static Result<Requester> create(const Participant &participant, const std::string &name,
 					const apus_service_options &options = {})
 	{
-		return detail::create_service<Requester, Request, Reply>(
-			apus_requester_create, participant, name, options);
+		const auto requests = detail::side_options<Request, apus_writer_options>(
+			options.request, options.request_data);
+		const auto replies = detail::side_options<Reply, apus_reader_options>(
+			options.reply, options.reply_data);
+		apus_requester *handle;
+
+		if (int code = apus_requester_new(participant.native(), name.c_str(), &requests,
+						  &replies, options.max_pending, &handle))
+			return Error(code);
+		return Requester(handle, participant.share());
 	}
 	Requester(const Participant &participant, const std::string &name,
 		  const apus_service_options &options = {})
@@ -181,8 +201,16 @@ public:
 	static Result<Replier> create(const Participant &participant, const std::string &name,
 				      const apus_service_options &options = {})
 	{
-		return detail::create_service<Replier, Request, Reply>(apus_replier_create,
-								       participant, name, options);
+		const auto requests = detail::side_options<Request, apus_reader_options>(
+			options.request, options.request_data);
+		const auto replies = detail::side_options<Reply, apus_writer_options>(
+			options.reply, options.reply_data);
+		apus_replier *handle;
+
+		if (int code = apus_replier_new(participant.native(), name.c_str(), &requests,
+						&replies, &handle))
+			return Error(code);
+		return Replier(handle, participant.share());
 	}
 	Replier(const Participant &participant, const std::string &name,
 		const apus_service_options &options = {})

@@ -76,16 +76,4 @@ Node::Node(std::shared_ptr<Context> owner, const char *name, const char *name_sp
 	handle.reset(node);
 }
 
-apus_endpoint_options Node::options_for(const char *name, const Layout &layout,
-					const apus_qos &qos) const
-{
-	apus_endpoint_options options{};
-
-	options.topic = name;
-	options.type = context->types.describe(layout);
-	options.type_name = layout.dds_name.c_str();
-	options.qos = &qos;
-	return options;
-}
-
 } // namespace rmw_apus

@@ -32,8 +32,17 @@ struct Node {
 	Node(std::shared_ptr<Context> owner, const char *name, const char *name_space);
 
 	/** The options of an endpoint. They point into the arguments. */
-	apus_endpoint_options options_for(const char *name, const Layout &layout,
-					  const apus_qos &qos) const;
+	template <class Options>
+	Options options_for(const char *name, const Layout &layout, const apus_qos &qos) const
+	{
+		Options options{};
+
+		options.topic = name;
+		options.type = context->types.describe(layout);
+		options.type_name = layout.dds_name.c_str();
+		options.qos = &qos;
+		return options;
+	}
 
 	const std::shared_ptr<Context> context;
 	Owned<apus_ros_node, apus_ros_node_destroy> handle;

@@ -19,8 +19,10 @@ struct Options : apus_service_options {
 	    : apus_service_options{}, text("sertypehash=" + layout.type_hash + ";")
 	{
 		name = service;
-		request = node.options_for(nullptr, layout.request, of_requests);
-		reply = node.options_for(nullptr, layout.response, of_responses);
+		request = node.options_for<apus_endpoint_options>(nullptr, layout.request,
+								  of_requests);
+		reply = node.options_for<apus_endpoint_options>(nullptr, layout.response,
+								of_responses);
 		data.user_data = {text.data(), static_cast<uint32_t>(text.size()), false};
 		request_data = layout.type_hash.empty() ? nullptr : &data;
 	}

@@ -14,9 +14,9 @@ Publisher::Publisher(std::shared_ptr<Node> node, Layout layout, const char *name
     : Endpoint(std::move(node)), layout_(std::move(layout))
 {
 	constexpr uint32_t loans_max = 64;
-	const auto topic = node_->options_for(name, layout_, qos);
-	apus_writer_options options = apus_writer_options_of(&topic);
+	auto options = node_->options_for<apus_writer_options>(name, layout_, qos);
 
+	options.size = sizeof(options);
 	loans_ = can_loan(layout_, options.type);
 	options.loans = loans_ ? loans_max : 0;
 	check_ros(apus_ros_publisher_new(node_->handle.get(), &options, flags, &writer_));
@@ -82,12 +82,12 @@ Subscription::Subscription(std::shared_ptr<Node> node, Layout layout, const char
 {
 	const std::string expression = filter_.adapted(layout_);
 	const std::vector<const char *> parameters = filter_.parameter_pointers();
-	const auto topic = node_->options_for(name, layout_, qos);
-	apus_reader_options options = apus_reader_options_of(&topic);
+	auto options = node_->options_for<apus_reader_options>(name, layout_, qos);
 	apus_ros_node *handle = node_->handle.get();
 	apus_filter_error error{};
 	apus_reader *reader;
 
+	options.size = sizeof(options);
 	loans_ = can_loan(layout_, options.type);
 	filters_ = options.type != apus_type_opaque(false);
 	if (!expression.empty()) {

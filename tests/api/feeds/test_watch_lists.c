@@ -224,15 +224,16 @@ static void a_wider_filter_has_a_moment(void **state)
 /* Also tests the superseded constructor. */
 static void a_bad_key_changes_nothing(void **state)
 {
-	const struct apus_endpoint_options o = {.topic = "Watch", .type = &apus_shape_type};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = "Watch", .type = &apus_shape_type};
 	struct apus_reader *by_x;
 
 	(void)state;
 	open_feed(ROUTE_SAME, 0);
-	assert_int_equal(apus_reader_create_watching(pair.r, &o, "z", NULL, 0, &by_x),
-			 APUS_EFILTER);
-	assert_int_equal(apus_reader_create_watching(pair.r, &o, "x", KEYS("+02", "003"), &by_x),
-			 0);
+	o.watch = &(struct apus_watch_list){.member = "z"};
+	assert_int_equal(apus_reader_new(pair.r, &o, &by_x), APUS_EFILTER);
+	o.watch = &(struct apus_watch_list){KEYS("+02", "003"), "x"};
+	assert_int_equal(apus_reader_new(pair.r, &o, &by_x), 0);
 	assert_int_equal(apus_reader_watch(by_x, KEYS("1", "1) OR (x > 0")), APUS_EFILTER);
 	assert_non_null(strstr(apus_last_error(APUS_EFILTER), "1) OR"));
 	assert_int_equal(apus_reader_watch(by_x, KEYS("1", NULL)), APUS_EINVAL);

@@ -20,6 +20,7 @@ HANDLES = {
 MADE = {
     'condition', 'config', 'participant', 'predicate', 'reader', 'ros_node', 'waitset',
     'writer', 'type', 'endpoint_options', 'service_options', 'raw_handler', 'qos', 'ros_node_options',
+    'writer_options', 'reader_options',
 }
 
 
@@ -57,8 +58,8 @@ def expectation(result, name, parameter):
         if result in ('int', 'int64_t'):
             return 'REFUSES'
         return 'SURVIVES' if re.fullmatch(r'void|struct \w+', result) else 'YIELDS_ZERO'
-    if re.search(r'_create|_condition$', name) and (
-            struct_of(parameter, 2) in HANDLES or re.search('(endpoint|service|node)_options', parameter)):
+    if re.search(r'_create|_new$|_condition$', name) and (
+            struct_of(parameter, 2) in HANDLES or struct_of(parameter) in MADE and '_options' in parameter):
         return 'REFUSES'
     return 'REFUSES' if name.startswith('apus_visit_') and 'callback' in parameter else None
 

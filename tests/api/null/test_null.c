@@ -65,6 +65,20 @@ static const struct apus_endpoint_options *a_endpoint_options(void)
 	return &options;
 }
 
+static const struct apus_writer_options *a_writer_options(void)
+{
+	static const struct apus_writer_options options = {sizeof(options), "Null", &order_type};
+
+	return &options;
+}
+
+static const struct apus_reader_options *a_reader_options(void)
+{
+	static const struct apus_reader_options options = {sizeof(options), "Null", &order_type};
+
+	return &options;
+}
+
 static const struct apus_service_options *a_service_options(void)
 {
 	static const struct apus_service_options options = {
@@ -101,8 +115,8 @@ static const struct apus_ros_node_options *a_ros_node_options(void)
 	}
 
 HANDLE(participant, apus_participant_create(a_config(), &made, NULL, 0))
-HANDLE(writer, apus_writer_create(a_participant(), a_endpoint_options(), &made))
-HANDLE(reader, apus_reader_create(a_participant(), a_endpoint_options(), &made))
+HANDLE(writer, apus_writer_new(a_participant(), a_writer_options(), &made))
+HANDLE(reader, apus_reader_new(a_participant(), a_reader_options(), &made))
 HANDLE(condition, apus_reader_read_condition(a_reader(), NULL, &made))
 HANDLE(waitset, apus_waitset_create(&made))
 HANDLE(predicate, apus_predicate_compare(a_type(), "id", APUS_EQUAL, zeros(), &made, NULL))

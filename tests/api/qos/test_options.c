@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: the options of <apus/options.h> combine, and their structs can grow.
+ * Goal: the options of writers and readers combine, and their structs can grow.
  * Method: readers with several features on every route, and structs as other releases have them.
  */
 #include "tests/api/support/tick_type.h"
@@ -251,10 +251,12 @@ static void count_sample(void *count, const struct apus_raw_sample *sample)
 	++*(int *)count;
 }
 
-static void the_superseded_constructors_set_their_option(void **state)
+static void a_sole_reader_gets_what_others_do_not(void **state)
 {
 	struct apus_qos qos;
-	const struct apus_endpoint_options o = {"T", &tick_types[1], .qos = &qos};
+	struct apus_reader_options o = {sizeof(o), "T", &tick_types[1], .qos = &qos,
+					.last_value = true};
+	struct apus_writer_options wo = {sizeof(wo), "T", &tick_types[1], .qos = &qos};
 	struct apus_raw_reader *other;
 	struct apus_reader *chosen;
 	struct apus_writer *w;
@@ -265,15 +267,17 @@ static void the_superseded_constructors_set_their_option(void **state)
 	route_open(&pair, ROUTE_SAME, 87, NULL);
 	apus_qos_writer_default(&qos);
 	qos.history = APUS_KEEP_ALL;
-	assert_int_equal(apus_reader_create_last_value(pair.r, &o, &chosen), APUS_EINVAL);
+	assert_int_equal(apus_reader_new(pair.r, &o, &chosen), APUS_EINVAL);
 	qos.history = APUS_KEEP_LAST;
-	assert_int_equal(apus_reader_create_last_value(pair.r, &o, &chosen), 0);
-	assert_int_equal(
-		apus_raw_reader_create(
-			pair.r, &o, &(struct apus_raw_handler){count_sample, NULL, &count}, &other),
-		0);
+	assert_int_equal(apus_reader_new(pair.r, &o, &chosen), 0);
+	o.last_value = false;
+	assert_int_equal(apus_raw_reader_new(pair.r, &o,
+					     &(struct apus_raw_handler){count_sample, NULL, &count},
+					     &other),
+			 0);
 	guid = apus_reader_guid(chosen);
-	assert_int_equal(apus_writer_create_for(pair.w, &o, &guid, &w), 0);
+	wo.sole_reader = &guid;
+	assert_int_equal(apus_writer_new(pair.w, &wo, &w), 0);
 	route_match(&pair, w, 1, chosen, 1);
 	assert_int_equal(apus_write(w, &(struct tick){0}), 0);
 	assert_int_equal(take_all(chosen), 1 << 0);
@@ -296,7 +300,7 @@ int main(void)
 		cmocka_unit_test(a_wrong_option_has_the_same_cause_with_each_feature),
 		cmocka_unit_test(options_that_exclude_each_other_are_refused),
 		cmocka_unit_test(a_raw_reader_names_the_option_that_it_refuses),
-		cmocka_unit_test(the_superseded_constructors_set_their_option),
+		cmocka_unit_test(a_sole_reader_gets_what_others_do_not),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -153,8 +153,8 @@ static void rules_come_before_the_checks_of_options(void **state)
 {
 	struct apus_reader_options o = {sizeof(o), "Stored", &tick_types[1],
 					.resume = &(struct apus_start){0}};
-	const struct apus_service_options service = {
-		.name = "Sum", .request.type = tick_types, .reply.type = tick_types};
+	const struct apus_reader_options requests = {sizeof(requests), .type = tick_types};
+	const struct apus_writer_options replies = {sizeof(replies), .type = tick_types};
 	struct apus_replier *replier;
 	struct apus_reader *reader;
 	struct apus_qos qos;
@@ -168,7 +168,7 @@ static void rules_come_before_the_checks_of_options(void **state)
 	assert_int_equal(apus_reader_new(participant, &o, &reader), APUS_EQOS);
 	assert_non_null(
 		strstr(apus_last_error(APUS_EQOS), ":19), deadline: it must not be shorter"));
-	assert_int_equal(apus_replier_create(participant, &service, &replier), 0);
+	assert_int_equal(apus_replier_new(participant, "Sum", &requests, &replies, &replier), 0);
 	assert_int_equal(times_logged("\"Sum_Re"), 2);
 	apus_replier_destroy(replier);
 }
@@ -180,17 +180,18 @@ static void ignore(void *user, const struct apus_raw_sample *sample)
 
 static void own_endpoints_keep_their_qos(void **state)
 {
-	const struct apus_endpoint_options o = {"Orders", &tick_types[1]};
+	const struct apus_endpoint_options fed = {"Orders", &tick_types[1]};
+	const struct apus_reader_options o = {sizeof(o), "Orders", &tick_types[1],
+					      .defers_acks = true};
 	struct apus_raw_reader *reader;
 	struct apus_writer *feed;
 
 	(void)state;
 	assert_int_equal(qos_of(writer_of(APUS_ROS_GRAPH_TOPIC, NULL)).depth, 1);
-	assert_int_equal(apus_feed_create(participant, &o, &(struct apus_guid){{1}}, &feed), 0);
-	assert_int_equal(apus_raw_reader_create_deferred(participant, &o, NULL,
-							 &(struct apus_raw_handler){ignore},
-							 &reader),
-			 0);
+	assert_int_equal(apus_feed_create(participant, &fed, &(struct apus_guid){{1}}, &feed), 0);
+	assert_int_equal(
+		apus_raw_reader_new(participant, &o, &(struct apus_raw_handler){ignore}, &reader),
+		0);
 	apus_raw_reader_destroy(reader);
 	assert_int_equal(times_logged("the profile"), 0);
 }

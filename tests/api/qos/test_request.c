@@ -13,24 +13,39 @@
 #define CALLS   300
 
 static const char *const spawned[] = {"worker.mode", "spawned", NULL};
-static const struct apus_service_options service = {
-	.name = "Double", .request.type = &tick_types[0], .reply.type = &tick_types[0]};
 
-static struct apus_requester *make_requester(const struct route_pair *p,
-					     struct apus_service_options options)
+/* What the cases vary. */
+static const struct service {
+	const struct apus_qos *request_qos, *reply_qos;
+	uint32_t max_pending;
+} service;
+
+static struct apus_requester *make_requester(const struct route_pair *p, struct service s)
 {
+	const struct apus_writer_options requests = {.size = sizeof(requests),
+						     .type = tick_types,
+						     .qos = s.request_qos,
+						     .worker_idx = p->worker_idx};
+	const struct apus_reader_options replies = {.size = sizeof(replies),
+						    .type = tick_types,
+						    .qos = s.reply_qos,
+						    .worker_idx = p->worker_idx};
 	struct apus_requester *rq = NULL;
 
-	options.request.worker_idx = options.reply.worker_idx = p->worker_idx;
-	assert_int_equal(apus_requester_create(p->r, &options, &rq), 0);
+	assert_int_equal(
+		apus_requester_new(p->r, "Double", &requests, &replies, s.max_pending, &rq), 0);
 	return rq;
 }
 
-static struct apus_replier *make_replier(const struct route_pair *p)
+static struct apus_replier *make_replier(const struct route_pair *p, struct service s)
 {
+	const struct apus_reader_options requests = {
+		.size = sizeof(requests), .type = tick_types, .qos = s.request_qos};
+	const struct apus_writer_options replies = {
+		.size = sizeof(replies), .type = tick_types, .qos = s.reply_qos};
 	struct apus_replier *rp = NULL;
 
-	assert_int_equal(apus_replier_create(p->w, &service, &rp), 0);
+	assert_int_equal(apus_replier_new(p->w, "Double", &requests, &replies, &rp), 0);
 	return rp;
 }
 
@@ -76,7 +91,7 @@ static void *run_client(void *argument)
 /* The idle requester has room for four replies, and is sent none of the 1,200. */
 static void many_clients_and_an_idle_one(void **state)
 {
-	struct apus_service_options small = service;
+	struct service small = service;
 	struct apus_qos qos;
 
 	(void)state;
@@ -84,7 +99,7 @@ static void many_clients_and_an_idle_one(void **state)
 	qos.reliability = APUS_RELIABLE;
 	qos.history = APUS_KEEP_ALL;
 	qos.max_samples = qos.max_samples_per_instance = 4;
-	small.reply.qos = &qos;
+	small.reply_qos = &qos;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct client clients[CLIENTS];
 		struct apus_requester *idle;
@@ -92,7 +107,7 @@ static void many_clients_and_an_idle_one(void **state)
 		struct route_pair p;
 
 		route_open(&p, route, DOMAIN, spawned);
-		rp = make_replier(&p);
+		rp = make_replier(&p, service);
 		idle = make_requester(&p, small);
 		assert_int_equal(apus_writer_wait_matched(apus_replier_writer(rp), 1, PATIENT), 0);
 		for (uint32_t i = 0; i < CLIENTS; i++) {
@@ -134,7 +149,7 @@ static void replies_are_received_in_any_order(void **state)
 		struct tick reply;
 
 		route_open(&p, route, DOMAIN, spawned);
-		rp = make_replier(&p);
+		rp = make_replier(&p, service);
 		rq = make_requester(&p, service);
 		assert_int_equal(apus_requester_wait_replier(rq, PATIENT), 0);
 		for (uint32_t i = 1; i <= 1024; i++) {
@@ -169,7 +184,7 @@ static void late_and_repeated_replies_are_discarded(void **state)
 	rq = make_requester(&p, service);
 	assert_int_equal(apus_requester_call(rq, &(struct tick){0}, &tick, MSEC), APUS_ETIMEDOUT);
 	assert_non_null(strstr(apus_last_error(APUS_ETIMEDOUT), "no replier"));
-	rp = make_replier(&p);
+	rp = make_replier(&p, service);
 	assert_int_equal(apus_replier_receive(rp, &tick, &id, 0), APUS_ETIMEDOUT);
 	assert_int_equal(apus_requester_wait_replier(rq, PATIENT), 0);
 	assert_int_equal(apus_requester_call(rq, &(struct tick){0}, &tick, MSEC), APUS_ETIMEDOUT);
@@ -204,7 +219,7 @@ static void reply_before_the_match(enum route route)
 
 	route_open(&p, route, DOMAIN, spawned);
 	clients = (struct route_pair){.w = p.r, .r = p.r};
-	rp = make_replier(&p);
+	rp = make_replier(&p, service);
 	reader = apus_reader_guid(apus_replier_reader(rp));
 	w = tick_writer(&clients, "Double_Request", false);
 	assert_int_equal(apus_writer_wait_matched(w, 1, PATIENT), 0);
@@ -264,17 +279,17 @@ static void call_often(struct apus_requester *rq, struct apus_replier *rp)
 static void serve_beside_stuck_client(enum route route, uint32_t max_samples)
 {
 	const struct apus_qos few = keeping(4, false), limited = keeping(max_samples, true);
-	struct apus_service_options client = service, server = service;
+	struct service client = service, server = service;
 	struct apus_requester *stuck, *rq;
 	struct apus_replier *rp;
 	struct route_pair p;
 	int rc, sent = 0;
 
-	client.reply.qos = &few;
+	client.reply_qos = &few;
 	client.max_pending = 8192;
-	server.reply.qos = &limited;
+	server.reply_qos = &limited;
 	route_open(&p, route, DOMAIN, spawned);
-	assert_int_equal(apus_replier_create(p.w, &server, &rp), 0);
+	rp = make_replier(&p, server);
 	stuck = make_requester(&p, client);
 	rq = make_requester(&p, service);
 	assert_int_equal(apus_requester_wait_replier(stuck, PATIENT), 0);
@@ -304,18 +319,18 @@ static void a_stuck_client_fills_only_its_share(void **state)
 static void a_stuck_server_delays_no_call(void **state)
 {
 	const struct apus_qos few = keeping(4, false);
-	struct apus_service_options small = service;
+	struct service small = service;
 
 	(void)state;
-	small.request.qos = &few;
+	small.request_qos = &few;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_replier *stuck, *rp;
 		struct apus_requester *rq;
 		struct route_pair p;
 
 		route_open(&p, route, DOMAIN, spawned);
-		assert_int_equal(apus_replier_create(p.w, &small, &stuck), 0);
-		rp = make_replier(&p);
+		stuck = make_replier(&p, small);
+		rp = make_replier(&p, service);
 		rq = make_requester(&p, service);
 		assert_int_equal(apus_writer_wait_matched(apus_requester_writer(rq), 2, PATIENT),
 				 0);
@@ -373,7 +388,7 @@ static void a_recorder_gets_or_counts_each_reply(void **state)
 		struct route_pair p;
 
 		route_open(&p, route, DOMAIN, spawned);
-		rp = make_replier(&p);
+		rp = make_replier(&p, service);
 		rq = make_requester(&p, service);
 		assert_int_equal(
 			apus_raw_reader_new(p.r, &options,

@@ -71,7 +71,10 @@ static void endpoints_announce_their_data(void **state)
 	const struct apus_endpoint_data first = {part(0, 3), part(1, 5), part(2, 4)};
 	const struct apus_endpoint_data largest = {part(0, 4096), part(1, 4096), part(2, 4096)};
 	const struct apus_endpoint_data too_large = {.group_data = part(0, 4097)}, none = {0};
-	const struct apus_endpoint_options o = {.topic = "data", .type = &tick_types[1]};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "data", .type = &tick_types[1]};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "data", .type = &tick_types[1]};
 	struct route_pair p;
 	struct apus_writer *w;
 	struct apus_reader *r;
@@ -79,10 +82,13 @@ static void endpoints_announce_their_data(void **state)
 
 	(void)state;
 	route_open(&p, ROUTE_UDP, DOMAIN, NULL);
-	assert_int_equal(apus_writer_create_with_data(p.w, &o, &too_large, &w), APUS_ELIMIT);
+	wo.data = &too_large;
+	assert_int_equal(apus_writer_new(p.w, &wo, &w), APUS_ELIMIT);
 	assert_non_null(strstr(apus_last_error(APUS_ELIMIT), "group_data"));
-	assert_int_equal(apus_writer_create_with_data(p.w, &o, &first, &w), 0);
-	assert_int_equal(apus_reader_create_with_data(p.r, &o, &largest, &r), 0);
+	wo.data = &first;
+	assert_int_equal(apus_writer_new(p.w, &wo, &w), 0);
+	ro.data = &largest;
+	assert_int_equal(apus_reader_new(p.r, &ro, &r), 0);
 	assert_int_equal(await_data(p.r, apus_writer_guid(w), first), 0);
 	assert_int_equal(await_data(p.w, apus_reader_guid(r), largest), 0);
 

@@ -29,7 +29,8 @@ static inline struct apus_writer *tick_writer(const struct route_pair *p, const 
 					      bool is_keyed)
 {
 	struct apus_qos q;
-	struct apus_endpoint_options o = {.topic = topic, .type = &tick_types[is_keyed], .qos = &q};
+	struct apus_writer_options o = {
+		.size = sizeof(o), .topic = topic, .type = &tick_types[is_keyed], .qos = &q};
 	struct apus_writer *w;
 
 	apus_qos_writer_default(&q);
@@ -37,7 +38,7 @@ static inline struct apus_writer *tick_writer(const struct route_pair *p, const 
 	q.max_samples = q.max_samples_per_instance = 4096;
 	q.max_blocking_ns = 0;
 	q.liveliness = APUS_MANUAL_BY_TOPIC;
-	assert_int_equal(apus_writer_create(p->w, &o, &w), 0);
+	assert_int_equal(apus_writer_new(p->w, &o, &w), 0);
 	return w;
 }
 
@@ -46,7 +47,8 @@ static inline struct apus_reader *tick_reader(const struct route_pair *p, const 
 					      bool is_keyed, uint32_t depth)
 {
 	struct apus_qos q;
-	struct apus_endpoint_options o = {.topic = topic, .type = &tick_types[is_keyed], .qos = &q};
+	struct apus_reader_options o = {
+		.size = sizeof(o), .topic = topic, .type = &tick_types[is_keyed], .qos = &q};
 	struct apus_reader *r;
 
 	apus_qos_reader_default(&q);
@@ -56,7 +58,7 @@ static inline struct apus_reader *tick_reader(const struct route_pair *p, const 
 		q.depth = depth;
 	else
 		q.history = APUS_KEEP_ALL;
-	assert_int_equal(apus_reader_create(p->r, &o, &r), 0);
+	assert_int_equal(apus_reader_new(p->r, &o, &r), 0);
 	return r;
 }
 

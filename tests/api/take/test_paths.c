@@ -71,14 +71,15 @@ static void open_scene(void)
 	const char *const settings[] = {"filter.disable_writer_filtering", draw(2) ? "on" : "off",
 					NULL};
 	struct apus_qos qos;
-	struct apus_endpoint_options o = {.topic = "Paths", .qos = &qos};
+	struct apus_writer_options wo = {.size = sizeof(wo), .topic = "Paths", .qos = &qos};
+	struct apus_reader_options ro = {.size = sizeof(ro), .topic = "Paths", .qos = &qos};
 
 	memset(&scene, 0, sizeof(scene));
 	route_open(&p, ROUTE_SHM, 9, settings);
 	scene.is_keyed = kind >= APUS_ARRAY_LENGTH(sizes) || draw(2);
-	scene.type = o.type = kind < APUS_ARRAY_LENGTH(sizes)
-				      ? fixed_type(sizes[kind], scene.is_keyed)
-				      : &apus_shape_type;
+	wo.type = ro.type = scene.type = kind < APUS_ARRAY_LENGTH(sizes)
+						 ? fixed_type(sizes[kind], scene.is_keyed)
+						 : &apus_shape_type;
 	scene.expires = draw(4) == 0;
 	apus_qos_writer_default(&qos);
 	qos.history = APUS_KEEP_ALL;
@@ -86,7 +87,7 @@ static void open_scene(void)
 	qos.deadline_ns = draw(2) ? 1000 * SEC : APUS_INFINITE_NS;
 	qos.max_blocking_ns = 0;
 	for (int k = 0; k < 2; k++, qos.strength--)
-		assert_int_equal(apus_writer_create(p.w, &o, &scene.writers[k]), 0);
+		assert_int_equal(apus_writer_new(p.w, &wo, &scene.writers[k]), 0);
 	qos.strength = 0;
 	qos.reliability = draw(3) ? APUS_RELIABLE : APUS_BEST_EFFORT;
 	qos.history = draw(2) ? APUS_KEEP_ALL : APUS_KEEP_LAST;
@@ -94,9 +95,9 @@ static void open_scene(void)
 	qos.lifespan_ns = scene.expires ? 1000 * SEC : APUS_INFINITE_NS;
 	if (draw(4) == 0)
 		qos.max_samples = qos.max_samples_per_instance = 4 + draw(12);
-	o.filter_expression = draw(2) ? "x > 1" : NULL;
+	ro.filter_expression = draw(2) ? "x > 1" : NULL;
 	for (int k = 0; k < 2; k++)
-		assert_int_equal(apus_reader_create(p.r, &o, &scene.readers[k]), 0);
+		assert_int_equal(apus_reader_new(p.r, &ro, &scene.readers[k]), 0);
 	for (int k = 0; k < 2; k++)
 		route_match(&p, scene.writers[k], 2, scene.readers[k], 2);
 	route_settle(&p);

@@ -100,15 +100,17 @@ static void write_one(const struct blob_options *o, struct apus_writer *writer,
 }
 
 static int publish(const struct blob_options *o, struct apus_participant *participant,
-		   const struct apus_endpoint_options *options)
+		   const struct apus_qos *qos)
 {
+	const struct apus_writer_options options = {
+		.size = sizeof(options), .topic = o->topic, .type = &apus_blob_type, .qos = qos};
 	int64_t give_up_ns = blob_now_ns() + (int64_t)(o->timeout_s * 1e9), begun_ns;
 	uint8_t *pattern = blob_pattern(o);
 	struct apus_writer *writer;
 	bool acked = !o->reliable;
 	int code;
 
-	must(apus_writer_create(participant, options, &writer), "writer");
+	must(apus_writer_new(participant, &options, &writer), "writer");
 	if (apus_writer_wait_matched(writer, 1, (int64_t)(o->timeout_s * 1e9)) != 0)
 		return blob_print_done(0, true, 0);
 	blob_sleep(0.5); /* the other side may learn of the match later */
@@ -150,14 +152,16 @@ static void print_taken(const struct blob_options *o, const uint8_t *pattern,
 }
 
 static int subscribe(const struct blob_options *o, struct apus_participant *participant,
-		     const struct apus_endpoint_options *options)
+		     const struct apus_qos *qos)
 {
+	const struct apus_reader_options options = {
+		.size = sizeof(options), .topic = o->topic, .type = &apus_blob_type, .qos = qos};
 	int64_t give_up_ns = blob_now_ns() + (int64_t)(o->timeout_s * 1e9), begun_ns = 0;
 	uint8_t *pattern = blob_pattern(o);
 	struct apus_reader *reader;
 	int taken = 0, code;
 
-	must(apus_reader_create(participant, options, &reader), "reader");
+	must(apus_reader_new(participant, &options, &reader), "reader");
 	while (taken < o->size_count && !blob_stopped() && blob_now_ns() < give_up_ns) {
 		struct apus_sample s;
 
@@ -180,18 +184,14 @@ static int subscribe(const struct blob_options *o, struct apus_participant *part
 int main(int argc, char **argv)
 {
 	static struct blob_options o;
-	struct apus_endpoint_options options = {.type = &apus_blob_type};
 	struct apus_participant *participant;
 	struct apus_qos qos;
 	int code;
 
 	blob_parse(argc, argv, &o);
 	make_qos(&o, &qos);
-	options.topic = o.topic;
-	options.qos = &qos;
 	participant = join(&o);
-	code = o.publish ? publish(&o, participant, &options)
-			 : subscribe(&o, participant, &options);
+	code = o.publish ? publish(&o, participant, &qos) : subscribe(&o, participant, &qos);
 	apus_participant_destroy(participant);
 	return code;
 }

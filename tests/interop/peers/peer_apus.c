@@ -175,13 +175,16 @@ static void open_endpoint(struct peer *p)
 {
 	const struct peer_options *o = p->options;
 	struct apus_qos qos;
-	struct apus_endpoint_options e = {.topic = o->topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = o->topic, .type = &apus_shape_type, .qos = &qos};
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = o->topic, .type = &apus_shape_type, .qos = &qos};
 
 	set_qos(o, &qos);
 	if (o->publish)
-		must(apus_writer_create(p->participant, &e, &p->writer), "writer");
+		must(apus_writer_new(p->participant, &wo, &p->writer), "writer");
 	else
-		must(apus_reader_create(p->participant, &e, &p->reader), "reader");
+		must(apus_reader_new(p->participant, &ro, &p->reader), "reader");
 }
 
 /* --- working ------------------------------------------------------------------------------------- */

@@ -30,11 +30,18 @@ static void print_data(const struct apus_graph_event *event, void *user)
 	       (const char *)d.group_data.data);
 }
 
-static int call(struct apus_participant *p, const struct apus_service_options *options)
+static const struct apus_endpoint_data data = {
+	{.data = "user", .bytes = 4}, {.data = "topic", .bytes = 5}, {.data = "group", .bytes = 5}};
+static const struct apus_writer_options out = {
+	.size = sizeof(out), .type = &apus_shape_type, .type_name = "ShapeType", .data = &data};
+static const struct apus_reader_options in = {
+	.size = sizeof(in), .type = &apus_shape_type, .type_name = "ShapeType", .data = &data};
+
+static int call(struct apus_participant *p)
 {
 	struct apus_shape request = {.color = "RED"}, reply;
 	struct apus_requester *requester;
-	int rc = apus_requester_create(p, options, &requester);
+	int rc = apus_requester_new(p, "Double", &out, &in, 0, &requester);
 
 	for (request.x = 1; rc == 0 && request.x <= 3; request.x++) {
 		rc = apus_requester_call(requester, &request, &reply, PATIENCE_NS);
@@ -46,12 +53,12 @@ static int call(struct apus_participant *p, const struct apus_service_options *o
 	return rc;
 }
 
-static int serve(struct apus_participant *p, const struct apus_service_options *options)
+static int serve(struct apus_participant *p)
 {
 	struct apus_replier *replier;
 	struct apus_request_id id;
 	struct apus_shape shape;
-	int rc = apus_replier_create(p, options, &replier);
+	int rc = apus_replier_new(p, "Double", &in, &out, &replier);
 
 	while (rc == 0 &&
 	       (rc = apus_replier_receive(replier, &shape, &id, APUS_INFINITE_NS)) == 0) {
@@ -63,16 +70,6 @@ static int serve(struct apus_participant *p, const struct apus_service_options *
 
 int main(int argc, char **argv)
 {
-	const struct apus_endpoint_data data = {{.data = "user", .bytes = 4},
-						{.data = "topic", .bytes = 5},
-						{.data = "group", .bytes = 5}};
-	const struct apus_endpoint_options shapes = {.type = &apus_shape_type,
-						     .type_name = "ShapeType"};
-	const struct apus_service_options options = {.name = "Double",
-						     .request = shapes,
-						     .reply = shapes,
-						     .request_data = &data,
-						     .reply_data = &data};
 	struct apus_participant *p;
 	struct apus_graph_watch *watch;
 	int rc;
@@ -84,7 +81,7 @@ int main(int argc, char **argv)
 	if (rc == 0)
 		rc = apus_graph_watch_create(p, print_data, NULL, &watch);
 	if (rc == 0)
-		rc = strcmp(argv[1], "client") == 0 ? call(p, &options) : serve(p, &options);
+		rc = strcmp(argv[1], "client") == 0 ? call(p) : serve(p);
 	fprintf(stderr, "service-apus: %s\n", apus_last_error(rc));
 	return 1;
 }

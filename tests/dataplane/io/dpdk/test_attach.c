@@ -95,13 +95,11 @@ static struct apus_participant *join(const char *const settings[][2])
 	return p;
 }
 
-static struct apus_endpoint_options options_of(struct apus_qos *qos)
+static void limit(struct apus_qos *qos)
 {
 	qos->reliability = APUS_BEST_EFFORT;
 	qos->max_samples = qos->max_samples_per_instance = qos->max_instances = 1;
 	qos->max_sample_bytes = BYTES_MAX + 12;
-	return (struct apus_endpoint_options){
-		.topic = "Blobs", .type = &apus_blob_type, .qos = qos};
 }
 
 /* True if a sample, which is like none before it, has arrived in time. It must be whole. */
@@ -138,13 +136,14 @@ static uint32_t stream(uint32_t count, uint32_t bytes)
 
 static int open_writer(void **state)
 {
-	struct apus_endpoint_options options;
 	struct apus_qos qos;
+	const struct apus_writer_options options = {
+		.size = sizeof(options), .topic = "Blobs", .type = &apus_blob_type, .qos = &qos};
 
 	(void)state;
 	apus_qos_writer_default(&qos);
-	options = options_of(&qos);
-	assert_int_equal(apus_writer_create(ours, &options, &writer), 0);
+	limit(&qos);
+	assert_int_equal(apus_writer_new(ours, &options, &writer), 0);
 	assert_int_equal(apus_writer_wait_matched(writer, 1, PATIENCE_NS), 0);
 	for (int i = 0; !passes(1, PATIENCE_NS / 1000); i++)
 		assert_true(i < 1000);
@@ -218,8 +217,9 @@ static void frames_outlive_their_writer(void **state)
 
 static int set_up(void **state)
 {
-	struct apus_endpoint_options options;
 	struct apus_qos qos;
+	const struct apus_reader_options options = {
+		.size = sizeof(options), .topic = "Blobs", .type = &apus_blob_type, .qos = &qos};
 
 	(void)state;
 	assert_int_equal(
@@ -238,8 +238,8 @@ static int set_up(void **state)
 		(const char *const[][2]){{"interfaces", "vb"}, {"socket.segment", "off"}, {0}});
 	assert_non_null(rte_eth_add_tx_callback(0, 0, on_burst, NULL));
 	apus_qos_reader_default(&qos);
-	options = options_of(&qos);
-	return apus_reader_create(theirs, &options, &reader);
+	limit(&qos);
+	return apus_reader_new(theirs, &options, &reader);
 }
 
 static int tear_down(void **state)
