@@ -181,6 +181,23 @@ static uint32_t steer_group(struct apus_dpdk_pair *pair, const struct apus_dp_ad
 	return n;
 }
 
+/* Returns the place + 1 of a group's only member, or 0 if it has none or several. A feed repeats its group. */
+static uint8_t sole_member(struct apus_dpdk_pair *pair, const struct apus_dp_addr *group)
+{
+	const struct apus_dp_members *all = &pair->port->members;
+	uint32_t idx;
+
+	if (apus_dp_addr_equal(group, &pair->last_group))
+		return pair->last_group_place;
+	idx = apus_dp_members_seek(all, group);
+	pair->last_group = *group;
+	pair->last_group_place =
+		apus_dp_members_is(all, idx, group) && !apus_dp_members_is(all, idx + 1, group)
+			? all->at[idx].owner + 1
+			: 0;
+	return pair->last_group_place;
+}
+
 uint32_t apus_dpdk_steer(struct apus_dpdk_pair *pair, const struct apus_dp_addr *to,
 			 const struct apus_dpdk_queue *except, struct apus_dpdk_item *item)
 {
@@ -380,6 +397,11 @@ static bool on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
 		rte_pktmbuf_free(m);
 	}
 	if (apus_dp_addr_is_multicast(&to)) {
+		place = sole_member(pair, &to);
+		if (place != 0) {
+			hand_or_drop(pair, place - 1, 1, &item);
+			return true;
+		}
 		if (steer_group(pair, &to, NULL, &item) == 0)
 			apus_counter_add(&pair->counters.rx_no_queue, 1);
 	} else if (APUS_LIKELY(place != 0 && place != APUS_DPDK_RESERVED)) {
@@ -512,6 +534,7 @@ void apus_dpdk_port_take(struct apus_dp_port *port)
 		}
 		advance(&port->pair[i], apus_mono_now());
 		port->pair[i].ready_for = NULL;
+		port->pair[i].last_group.family = 0; /* the members may change */
 	}
 }
 

@@ -245,6 +245,8 @@ struct apus_dpdk_pair {
 	 * of the largest datagram behind it. */
 	struct rte_mbuf *tx[APUS_DPDK_TX_FRAMES];
 	struct apus_dpdk_port_counters counters;
+	struct apus_dp_addr last_group; /* see sole_member() in poll.c */
+	uint8_t last_group_place;
 	_Atomic uint32_t assembly_references[APUS_DPDK_ASSEMBLIES]; /* dropped by any thread */
 };
 

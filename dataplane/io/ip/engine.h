@@ -209,10 +209,11 @@ struct apus_ip_route {
 	uint16_t family;        /* 0: none */
 };
 
-/** Of the last untagged frame with a whole unicast datagram of IPv4: what its sender repeats. */
+/** Of the last untagged frame with a whole datagram of IPv4: what its sender repeats. */
 struct apus_ip_sender {
 	uint8_t head[16]; /* MACs, type, version and header length, type of service */
 	uint8_t addresses[8];
+	bool is_multicast;
 	bool is_known;
 };
 

@@ -207,6 +207,7 @@ int apus_ip_leave_source(struct apus_ip *ip, const struct apus_ip_endpoint *grou
 		g = find(ip, group->family, ip16, source->ip);
 	if (!g || g->users <= g->own)
 		return APUS_ENOENT;
+	ip->sender.is_known = false; /* it may be a sender to this group */
 	if (--g->users == 0)
 		tell_change(ip, g, now);
 	return 0;

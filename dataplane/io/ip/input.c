@@ -302,11 +302,12 @@ static bool is_predicted(const struct apus_ip *ip, const uint8_t *frame, uint32_
 
 static void note_sender(struct apus_ip *ip, const uint8_t *frame, const struct apus_ip_datagram *d)
 {
-	if (d->multicast || ip->config.vlan_id || d->packet != frame + APUS_IP_LINK_BYTES ||
+	if (ip->config.vlan_id || d->packet != frame + APUS_IP_LINK_BYTES ||
 	    d->packet_header_bytes != APUS_IP_IPV4_BYTES)
 		return;
 	memcpy(ip->sender.head, frame, 16);
 	memcpy(ip->sender.addresses, d->packet + 12, 8);
+	ip->sender.is_multicast = d->multicast;
 	ip->sender.is_known = true;
 }
 
@@ -323,7 +324,7 @@ apus_ip_input(struct apus_ip *ip, const uint8_t *frame, uint32_t frame_bytes, ui
 	}
 	const uint8_t *packet = frame + APUS_IP_LINK_BYTES;
 
-	out->multicast = false;
+	out->multicast = ip->sender.is_multicast;
 	out->packet = packet;
 	out->packet_header_bytes = APUS_IP_IPV4_BYTES;
 	memcpy(out->source_mac, frame + 6, 6);

@@ -177,6 +177,8 @@ static void received_while_joined(void **state)
 	join(l, 1);
 	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_UDP);
 	assert_true(l->rx[0].multicast);
+	assert_int_equal(link_input(l, 0, frame, bytes), APUS_IP_UDP); /* predicted */
+	assert_true(l->rx[0].multicast);
 	/* 32 groups share a MAC: 239.127.0.1 is another. */
 	frame[31] = 0x7f;
 	link_reseal4(frame);
