@@ -362,6 +362,47 @@ static void errors_name_their_cause(void **state)
 	apus_udp_close(open_port(pair.r, cases[0].options)); /* the port is free again */
 }
 
+static _Atomic bool is_served;
+
+static void *serve(void *relay)
+{
+	while (is_served) /* seq_cst, pairs with the stores below */
+		apus_relay_poll(relay, 10 * MSEC, NULL, NULL);
+	return NULL;
+}
+
+static void the_daemon_refuses(void **state)
+{
+	char directory[] = "/tmp/apus-test-udp-XXXXXX", command[64];
+	struct apus_config *config;
+	struct apus_participant *p;
+	struct apus_relay *relay;
+	struct apus_udp *none;
+	pthread_t thread;
+
+	(void)state;
+	if (network != networks)
+		skip();
+	config = apus_config_create();
+	assert_non_null(mkdtemp(directory));
+	apus_config_set(config, "worker.directory", directory, NULL, 0);
+	apus_config_set(config, "interfaces", "lo", NULL, 0);
+	assert_int_equal(apus_relay_create(config, &relay, NULL, 0), 0);
+	is_served = true;
+	pthread_create(&thread, NULL, serve, relay);
+	apus_config_set(config, "transport", "worker", NULL, 0);
+	assert_int_equal(apus_participant_create(config, &p, NULL, 0), 0);
+	assert_failure(try_open(p, (struct apus_udp_options){0}, &none), APUS_ENOTSUP,
+		       "I/O daemon");
+	apus_participant_destroy(p);
+	is_served = false;
+	pthread_join(thread, NULL);
+	apus_relay_destroy(relay);
+	apus_config_destroy(config);
+	snprintf(command, sizeof(command), "rm -r %s", directory);
+	assert_int_equal(system(command), 0);
+}
+
 /* A memif connects some time after both ends are open. */
 static int await_link(void **state)
 {
@@ -381,6 +422,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_waitset_waits),
 		cmocka_unit_test(the_descriptor_of_the_worker_waits),
 		cmocka_unit_test(errors_name_their_cause),
+		cmocka_unit_test(the_daemon_refuses),
 	};
 	int failures = 77;
 
