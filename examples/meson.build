@@ -7,3 +7,4 @@ endforeach
 foreach name : ['memif', 'pinned_loop', 'publisher', 'subscriber']
   executable('example_' + name, name + '.c', dependencies: apus_dep)
 endforeach
+subdir('iex')
