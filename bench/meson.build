@@ -144,6 +144,18 @@ foreach name, parts : desk_carriers
       args: [desk, words, '--type', 'book', '--topics', '16', '--burst', '8', '--ms', '10'])
   endforeach
 endforeach
+# Tick to trade over memif: a program for each carrier.
+tick_carriers = {}
+if have_idl and dpdk_dep.found()
+  tick_carriers = {'apus': [[], []], 'frames': routes_kinds['frames']}
+endif
+foreach name, parts : tick_carriers
+  tick = executable('routes_tick_' + name, 'tick/tick.c', 'tick' / name + '.c', parts[0], '../examples/iex/books.c',
+    '../examples/iex/deep.c', apus_idl.process('../examples/iex/iex.idl'), link_with: e2e_lib,
+    include_directories: root, dependencies: [apus_dep] + parts[1])
+  test('bench_tick_' + name, find_program('../scripts/lib/alone'), args: [tick, '--ms', '10'], depends: libapus_dpdk,
+    suite: 'bench', is_parallel: false, timeout: 90)
+endforeach
 routes_programs += executable('empty_poll', 'micro/empty_poll.c', dependencies: apus_dep)
 routes_programs += executable('delay_line', 'routes/delay_line.c', link_with: e2e_lib, include_directories: root)
 

@@ -70,6 +70,11 @@ def bypass_rows(build: str) -> list[Row]:
     return rows + filter_rows(build)
 
 
+def tick_rows(_: str) -> list[Row]:
+    return [Row("memif", label, program, [], reference, STREAM)
+            for label, program, reference in (("bare frames", "tick_frames", ""), ("Apus", "tick_apus", "bare frames"))]
+
+
 def empty_poll_command(row: Row, program: str, core: str) -> list[str]:
     """Runs the program with the settings of a row's first side, on a silent veth pair of its own."""
     words = [word.split("|")[0] for flag, word in zip(row.options, row.options[1:]) if flag == "--set"]
@@ -134,6 +139,8 @@ def load_plot(rows: list[Result]) -> str:
 
 GROUPS = {
     "bypass": Group(bypass_rows, (Column("Round trip", "latency", "p50_ns"), RATE)),
+    "tick": Group(tick_rows, (Column("Tick to trade, p50", "stream", "p50_ns"),
+                              Column("p99", "stream", "p99_ns", has_ratio=False))),
     "loss": Group(loss_rows, (RATE,)),
     "bursts": Group(burst_rows, (Column("Last sample arrives, p50", "stream", "p50_ns"),
                                  Column("p99", "stream", "p99_ns", has_ratio=False))),

@@ -150,6 +150,10 @@ def bypass_jobs(bench: Bench) -> list[Job]:
                                      tuple(filter(None, [row.reference]))) for row in rows if row.program == "apus"]
 
 
+def tick_jobs(bench: Bench) -> list[Job]:
+    return bench.routes(network.tick_rows(bench.build), keys=TIMES)
+
+
 def write_jobs(bench: Bench) -> list[Job]:
     def datagrams() -> int:
         """All that this network namespace has sent."""
@@ -274,6 +278,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "robot": (robot_jobs, 240, 3),
     "subscribers": (subscriber_jobs, 60, 5),
     "bypass": (bypass_jobs, 55, 5),
+    "tick": (tick_jobs, 15, 7),
     "write": (write_jobs, 20, 5),
     "load": (load_jobs, 100, 5),
     "paths": (path_jobs, 100, 2),

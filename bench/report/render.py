@@ -61,6 +61,7 @@ TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
     "gateway": (("Loop", "Implementation"), (Column("Delay of an order", "p50_ns"), Column("p99", "p99_ns"), RATE)),
     "bypass": (("Port", "Implementation"), (Column("Round trip", "p50_ns", has_ratio=True), RATE,
                                             Column("Empty poll", "poll_ns", has_ratio=True))),
+    "tick": (("Port", "Implementation"), (Column("Tick to trade", "p50_ns", has_ratio=True), Column("p99", "p99_ns"))),
     "write": (("", "Setting"), (Column("Time inside a write", "p50_ns"),
                                 Column("Datagrams for each write", "datagrams_per_write", "{:.2f}".format))),
     "paths": (("Path", "Implementation"), (Column("Payload, Mbit/s", "mbit_per_second", TENTHS),
