@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 test_udp = executable('test_udp', 'test_udp.c', dependencies: [apus_internal_dep, cmocka, threads])
-foreach network : ['socket', 'io_uring', 'socket6']
+foreach network : ['socket', 'io_uring', 'socket6', 'daemon']
   test('api-udp-' + network, test_udp, args: network, env: network == 'socket' ? as_user : {}, suite: 'unit', timeout: 120)
 endforeach
 foreach network : dpdk_dep.found() ? ['memif', 'memif6', 'af_xdp'] : []

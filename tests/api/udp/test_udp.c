@@ -3,7 +3,7 @@
  * Goal: <apus/udp.h> behaves alike on every transport: datagrams arrive whole and in order, every kind of wait sees
  * them, a full queue counts and harms no other traffic, and bad options name their cause.
  * Method: an exchange sends to a handler in this process. Exit 77 if the host lacks the network.
- * Usage: test_udp NETWORK [DPDK_LIBRARY]
+ * Usage: test_udp NETWORK [DPDK_LIBRARY] | daemon
  */
 #include "tests/api/trust/support.h"
 
@@ -381,8 +381,6 @@ static void the_daemon_refuses(void **state)
 	pthread_t thread;
 
 	(void)state;
-	if (network != networks)
-		skip();
 	config = apus_config_create();
 	assert_non_null(mkdtemp(directory));
 	apus_config_set(config, "worker.directory", directory, NULL, 0);
@@ -422,10 +420,12 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_waitset_waits),
 		cmocka_unit_test(the_descriptor_of_the_worker_waits),
 		cmocka_unit_test(errors_name_their_cause),
-		cmocka_unit_test(the_daemon_refuses),
 	};
+	const struct CMUnitTest daemon[] = {cmocka_unit_test(the_daemon_refuses)};
 	int failures = 77;
 
+	if (strcmp(argv[1], "daemon") == 0)
+		return cmocka_run_group_tests(daemon, NULL, NULL);
 	for (network = networks; strcmp(network->name, argv[1]) != 0;)
 		network++;
 	library = argc > 2 ? argv[2] : NULL;
