@@ -133,6 +133,9 @@ struct apus_ctl_filter_range {
 int apus_ctl_filter_number(const char *text, const struct apus_ctl_filter_token *token,
 			   struct apus_ctl_filter_number *number_out, const char **reason_out);
 
+/** Rounds the number of a literal for a float member. One beyond the range of float stays as it is. */
+void apus_ctl_filter_round_to_float(const char *literal, struct apus_ctl_filter_number *number);
+
 /** The constant for a whole number. */
 struct apus_ctl_filter_number apus_ctl_filter_whole(int64_t value);
 

@@ -157,14 +157,14 @@ static uint32_t count_states(const struct apus_dp_segment *segment)
 static void add_character(const struct merge *m, struct apus_dp_pattern_state *state,
 			  const struct apus_dp_segment *segment, uint32_t idx)
 {
-	const uint8_t *data = apus_dp_predicate_data(m->filter->predicate) + segment->at;
+	const uint8_t *data = apus_dp_predicate_data(m->filter->predicate);
 
 	if (segment->flags & APUS_DP_SEGMENT_WILD) {
 		for (uint32_t c = 0; c <= UINT8_MAX; c++)
-			if (apus_dp_element_matches(data, segment->length, idx, (uint8_t)c))
+			if (apus_dp_element_matches(data, segment, idx, c))
 				state->advances[c] |= m->bit;
 	} else {
-		state->advances[data[idx]] |= m->bit;
+		state->advances[data[segment->at + idx]] |= m->bit;
 	}
 	if (segment->flags & APUS_DP_SEGMENT_SLASHED)
 		state->advances['/'] &= ~m->bit;
@@ -184,6 +184,8 @@ static void add_alternative(struct merge *m, struct apus_dp_stage *s,
 	if (m->lacks_memory)
 		return;
 	for (state = s->states;; segment++) {
+		if (segment->flags & APUS_DP_SEGMENT_WILD)
+			s->needs_ascii |= m->bit;
 		if (segment->flags & APUS_DP_SEGMENT_STAR) {
 			state->stays[false] |= m->bit;
 			state->stays[true] |= segment->flags & APUS_DP_SEGMENT_SLASHED ? 0 : m->bit;

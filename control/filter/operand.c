@@ -338,8 +338,12 @@ int apus_ctl_filter_bind_number(struct apus_ctl_filter_operands *o,
 		return k.token.kind == APUS_CTL_TOKEN_INTEGER ? evaluate_number(o, &k, number_out)
 							      : fail_constant(o, &k, "integer");
 	default:
-		return is_number(&k) ? evaluate_number(o, &k, number_out)
-				     : fail_constant(o, &k, "number");
+		if (!is_number(&k))
+			return fail_constant(o, &k, "number");
+		result = evaluate_number(o, &k, number_out);
+		if (result == 0 && o->fields[field].load == APUS_DP_F32)
+			apus_ctl_filter_round_to_float(k.text + k.token.position, number_out);
+		return result;
 	}
 }
 

@@ -5,9 +5,9 @@
  * LIKE knows `%`, `_` and the character its ESCAPE names, before one of these three. MATCH is what RTI
  * Connext calls by that name: alternatives separated by commas, `*` and `?` for any characters but the
  * slash, `[abc]`, `[a-z]`, `[!a-z]` or `[^a-z]`, and a backslash that takes the next character as it is;
- * slashes stand for themselves only. Characters are bytes.
+ * slashes stand for themselves only. A code stands for one byte, or for a wildcard.
  *
- * Two passes: the text becomes codes, one a character at most, and the codes become segments.
+ * Two passes: the text becomes codes, one a byte at most, and the codes become segments.
  */
 #include "control/filter/internal.h"
 
@@ -27,8 +27,10 @@ struct patterns {
 	uint32_t length, at;
 	uint16_t *codes;
 	uint32_t code_count;
-	uint8_t *sets;
+	struct apus_dp_charset *sets;
 	uint32_t set_count;
+	uint32_t (*ranges)[2]; /* of all sets; until fill_elements(), ranges_at is an index */
+	uint32_t range_count, ranges_at;
 	bool escaped; /* the text holds characters that only protect others */
 	const char *reason;
 };
@@ -89,70 +91,81 @@ static bool read_like(struct patterns *p, int escape)
 	return true;
 }
 
-/* One character of a MATCH pattern, a backslash taking the next one as it is. */
-static bool read_protected(struct patterns *p, uint8_t *c_out)
+/* In a MATCH pattern, a backslash takes the next character as it is. */
+static bool skip_backslash(struct patterns *p)
 {
-	*c_out = p->text[p->at++];
-	if (*c_out != '\\')
+	if (p->text[p->at] != '\\')
 		return true;
-	if (p->at == p->length)
-		return fail(p, "nothing follows the backslash in");
 	p->escaped = true;
-	*c_out = p->text[p->at++];
+	return ++p->at < p->length || fail(p, "nothing follows the backslash in");
+}
+
+static bool read_character(struct patterns *p, uint32_t *code_out)
+{
+	const uint8_t *at;
+
+	if (!skip_backslash(p))
+		return false;
+	at = p->text + p->at;
+	*code_out = apus_dp_next_character(&at, p->text + p->length);
+	p->at = (uint32_t)(at - p->text);
 	return true;
 }
 
-/* A character or a range of a set, noted in `bits`. */
-static bool read_range(struct patterns *p, uint8_t *bits)
+/* A character or a range of a set. */
+static bool read_range(struct patterns *p, struct apus_dp_charset *set)
 {
-	uint8_t low, high;
+	uint32_t low, high;
 
-	if (!read_protected(p, &low))
+	if (!read_character(p, &low))
 		return false;
 	high = low;
 	if (p->at + 1 < p->length && p->text[p->at] == '-' && p->text[p->at + 1] != ']') {
 		p->at++;
-		if (!read_protected(p, &high))
+		if (!read_character(p, &high))
 			return false;
 		if (high < low)
 			return fail(p, "a range of characters ends before it begins in");
 	}
-	for (unsigned int c = low; c <= high; c++)
-		bits[c >> 3] |= (uint8_t)(1u << (c & 7));
+	for (uint32_t c = low; c <= high && c <= UINT8_MAX; c++)
+		set->bits[c >> 3] |= (uint8_t)(1u << (c & 7));
+	if (high <= UINT8_MAX)
+		return true;
+	if (set->range_count++ == APUS_DP_SET_RANGES_MAX)
+		return fail(p, "a list has more than 64 characters or ranges beyond ASCII in");
+	p->ranges[p->range_count][0] = low;
+	p->ranges[p->range_count++][1] = high;
 	return true;
 }
 
 /* What follows '['. */
 static bool read_set(struct patterns *p)
 {
-	uint8_t *bits = p->sets + (size_t)p->set_count * APUS_DP_SET_BYTES;
+	struct apus_dp_charset *set = &p->sets[p->set_count];
 	bool inverted = p->at < p->length && (p->text[p->at] == '!' || p->text[p->at] == '^');
 	uint32_t first = p->at += inverted;
 
 	if (p->set_count == UINT16_MAX - CODE_SET)
 		return fail(p, "too many lists of characters in");
-	memset(bits, 0, APUS_DP_SET_BYTES);
+	*set = (struct apus_dp_charset){.ranges_at = p->range_count, .is_inverted = inverted};
 	while (p->at < p->length && (p->text[p->at] != ']' || p->at == first))
-		if (!read_range(p, bits))
+		if (!read_range(p, set))
 			return false;
 	if (p->at == p->length)
 		return fail(p, "a '[' is never closed in");
 	p->at++;
-	for (uint32_t i = 0; inverted && i < APUS_DP_SET_BYTES; i++)
-		bits[i] = (uint8_t)~bits[i];
+	for (uint32_t i = 0; inverted && i < sizeof(set->bits); i++)
+		set->bits[i] = (uint8_t)~set->bits[i];
 	put(p, (uint16_t)(CODE_SET + p->set_count++));
 	return true;
 }
 
 static bool read_match(struct patterns *p)
 {
-	uint8_t c;
-
 	while (p->at < p->length) {
 		switch (p->text[p->at]) {
 		case '*': put(p, CODE_RUN); break;
 		case '?': put(p, CODE_ANY); break;
-		case '/': put(p, CODE_SLASH); break;
 		case ',': put(p, CODE_COMMA); break;
 		case '[':
 			p->at++;
@@ -160,10 +173,9 @@ static bool read_match(struct patterns *p)
 				return false;
 			continue;
 		default:
-			if (!read_protected(p, &c))
+			if (!skip_backslash(p))
 				return false;
-			put(p, c == '/' ? CODE_SLASH : c);
-			continue;
+			put(p, p->text[p->at] == '/' ? CODE_SLASH : p->text[p->at]);
 		}
 		p->at++;
 	}
@@ -228,9 +240,10 @@ static void fill_elements(const struct patterns *p, const struct span *s, uint8_
 		uint16_t code = p->codes[s->first + i];
 
 		if (code >= CODE_SET) {
-			memcpy(out + 2 * (size_t)length + (size_t)sets * APUS_DP_SET_BYTES,
-			       p->sets + (size_t)(code - CODE_SET) * APUS_DP_SET_BYTES,
-			       APUS_DP_SET_BYTES);
+			struct apus_dp_charset set = p->sets[code - CODE_SET];
+
+			set.ranges_at = p->ranges_at + set.ranges_at * (uint32_t)sizeof(*p->ranges);
+			memcpy(out + 2 * (size_t)length + sets * sizeof(set), &set, sizeof(set));
 			code = (uint16_t)(APUS_DP_ELEMENT_ANY + 1 + sets++);
 		}
 		memcpy(out + 2 * (size_t)i, &code, sizeof(code));
@@ -245,7 +258,7 @@ static size_t content_bytes(const struct patterns *p, const struct span *s)
 		return length;
 	for (uint32_t i = s->first; i < s->end; i++)
 		sets += p->codes[i] >= CODE_SET;
-	return 2 * length + sets * APUS_DP_SET_BYTES;
+	return 2 * length + sets * sizeof(*p->sets);
 }
 
 static int emit_segment(struct patterns *p, struct apus_ctl_filter_blob *blob, const struct span *s,
@@ -277,15 +290,20 @@ static int emit_segment(struct patterns *p, struct apus_ctl_filter_blob *blob, c
 static int emit(struct patterns *p, struct apus_ctl_filter_blob *blob, bool match,
 		struct apus_ctl_filter_pattern *out)
 {
+	const size_t range_bytes = p->range_count * sizeof(*p->ranges);
+	size_t segment_bytes;
 	int64_t at;
 	uint32_t code = 0;
 	bool part_end;
 
 	out->segment_count = count_segments(p, match, &out->alternatives);
-	at = apus_ctl_filter_blob_add(blob, out->segment_count * sizeof(struct apus_dp_segment));
+	segment_bytes = out->segment_count * sizeof(struct apus_dp_segment);
+	at = apus_ctl_filter_blob_add(blob, segment_bytes + range_bytes);
 	if (at < 0)
 		return (int)at;
 	out->at = (uint32_t)at;
+	p->ranges_at = out->at + (uint32_t)segment_bytes;
+	memcpy(blob->bytes + p->ranges_at, p->ranges, range_bytes);
 	for (uint32_t i = 0; i < out->segment_count; i++) {
 		struct span s = next_span(p, match, &code, &part_end);
 		int result = emit_segment(p, blob, &s,
@@ -311,15 +329,19 @@ int apus_ctl_filter_compile_pattern(struct apus_ctl_filter_blob *blob, bool matc
 				    const char **reason_out)
 {
 	struct patterns p = {.text = (const uint8_t *)text, .length = length};
-	size_t sets = 0;
+	size_t sets = 0, ranges = 0;
 	int result = 0;
 
-	for (uint32_t i = 0; i < length; i++)
+	for (uint32_t i = 0; i < length; i++) {
 		sets += text[i] == '[';
-	p.sets = malloc(sets * APUS_DP_SET_BYTES + length * sizeof(uint16_t) + 1);
+		ranges += p.text[i] >= 0xc0;
+	}
+	p.sets = malloc(sets * sizeof(*p.sets) + ranges * sizeof(*p.ranges) +
+			length * sizeof(*p.codes) + 1);
 	if (!p.sets)
 		return APUS_ENOMEM;
-	p.codes = (uint16_t *)(p.sets + sets * APUS_DP_SET_BYTES);
+	p.ranges = (void *)(p.sets + sets);
+	p.codes = (void *)(p.ranges + ranges);
 	*pattern_out = (struct apus_ctl_filter_pattern){.alternatives = 1};
 	if (!(match ? read_match(&p) : read_like(&p, escape)))
 		result = APUS_EFILTER;

@@ -3,7 +3,8 @@
  * Numeric constants of filter expressions, and the range of field values a comparison with one accepts.
  *
  * Everything is exact. An integer literal denotes that integer, however long it is; a float literal the
- * double nearest to it (with F: the float nearest to it). Where a constant cannot be a value of the
+ * double nearest to it (with F: the float nearest to it). Beside a float member, either denotes the
+ * nearest float, as it would in an assignment to that member. Where a constant cannot be a value of the
  * field (an integer between two doubles, 3.5 against integers, 300 against an octet), the range is what
  * mathematics says. Floating-point hardware is used for conversion only, and its result is compared
  * with the literal again, so rounding modes and flushed denormals do not matter.
@@ -166,6 +167,14 @@ int apus_ctl_filter_number(const char *text, const struct apus_ctl_filter_token 
 	if (token->kind == APUS_CTL_TOKEN_INTEGER)
 		return parse_integer(start, token->length, number_out, reason_out);
 	return parse_real(start, token->length, number_out, reason_out);
+}
+
+void apus_ctl_filter_round_to_float(const char *literal, struct apus_ctl_filter_number *number)
+{
+	const uint64_t bits = parse_float(literal), magnitude = bits & ~SIGN_BIT;
+
+	if (magnitude != 0 && magnitude != DOUBLE_INFINITY)
+		*number = (struct apus_ctl_filter_number){.bits = bits};
 }
 
 struct apus_ctl_filter_number apus_ctl_filter_whole(int64_t value)

@@ -62,6 +62,15 @@ static uint64_t match_patterns(const struct apus_dp_stage *s, const struct apus_
 	return matched;
 }
 
+static bool is_ascii(const struct apus_wire_slot *field)
+{
+	uint8_t bits = 0;
+
+	for (size_t i = 0; i < field->length; i++)
+		bits |= field->bytes[i];
+	return bits < 0x80;
+}
+
 /* The result may have filters outside `set`. */
 static uint64_t look_up(const struct apus_dp_merged *m, const struct apus_dp_stage *s,
 			const struct apus_wire_slot *slots, bool swap, uint64_t set)
@@ -103,7 +112,9 @@ uint64_t apus_dp_merged_run(const struct apus_dp_merged *merged, const uint8_t *
 		if (!slots[s->test.field].bytes || !slots[s->test.field_b].bytes) {
 			for (uint32_t left = s->edge_count; left > 0; left--, e++)
 				at[e->target] |= here & e->if_absent;
-		} else if (s->states && slots[s->test.field].length > PATTERN_TEXT_MAX) {
+		} else if (s->states &&
+			   (slots[s->test.field].length > PATTERN_TEXT_MAX ||
+			    (here & s->needs_ascii && !is_ascii(&slots[s->test.field])))) {
 			at[APUS_DP_MERGED_UNDECIDED] |= here;
 		} else {
 			const uint64_t held = look_up(merged, s, slots, swap, here);

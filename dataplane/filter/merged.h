@@ -55,8 +55,9 @@ struct apus_dp_pattern_state {
 struct apus_dp_stage {
 	uint8_t kind; /* enum apus_dp_stage_kind */
 	uint32_t edge_count;
-	uint32_t count;           /* of rows or states */
-	uint64_t starts;          /* the filters whose first test is here */
+	uint32_t count;       /* of rows or states */
+	uint64_t starts;      /* the filters whose first test is here */
+	uint64_t needs_ascii; /* those whose patterns count characters; the automaton has bytes */
 	struct apus_dp_test test; /* one of its tests, with the locator's slots as fields */
 	struct apus_dp_edge *edges;
 	struct apus_dp_stage_row *rows; /* by key; the first key is 0 */

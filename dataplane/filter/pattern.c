@@ -12,39 +12,116 @@ static uint16_t element_at(const uint8_t *elements, uint32_t index)
 	return element;
 }
 
-bool apus_dp_element_matches(const uint8_t *elements, uint32_t length, uint32_t index, uint8_t c)
+uint32_t apus_dp_next_character(const uint8_t **text, const uint8_t *end)
 {
-	uint16_t element = element_at(elements, index);
-	const uint8_t *set;
+	const uint8_t *first = (*text)++;
+	uint32_t code = *first;
+	ptrdiff_t bytes;
+
+	if (code < 0xc2 || code > 0xf4)
+		return code;
+	bytes = 2 + (code >= 0xe0) + (code >= 0xf0);
+	for (ptrdiff_t i = 1; i < bytes; i++) {
+		if (i == end - first || (first[i] & 0xc0) != 0x80)
+			return *first;
+		code = code << 8 | first[i];
+	}
+	*text = first + bytes;
+	return code;
+}
+
+/* The start of the last character of [text, end), which is not empty. */
+static const uint8_t *last_character(const uint8_t *text, const uint8_t *end)
+{
+	const uint8_t *first = end - 1, *behind;
+
+	while (first > text && end - first < 4 && (*first & 0xc0) == 0x80)
+		first--;
+	behind = first;
+	apus_dp_next_character(&behind, end);
+	return behind == end ? first : end - 1;
+}
+
+static const uint8_t *set_of(const uint8_t *data, const struct apus_dp_segment *s, uint16_t element)
+{
+	return data + s->at + 2 * (size_t)s->length +
+	       (size_t)(element - APUS_DP_ELEMENT_ANY - 1) * sizeof(struct apus_dp_charset);
+}
+
+static bool has_long_character(const uint8_t *data, const uint8_t *set_bytes, uint32_t code)
+{
+	struct apus_dp_charset set;
+	uint32_t range[2];
+
+	memcpy(&set, set_bytes, sizeof(set));
+	for (size_t i = 0; i < set.range_count; i++) {
+		memcpy(range, data + set.ranges_at + i * sizeof(range), sizeof(range));
+		if (code >= range[0] && code <= range[1])
+			return !set.is_inverted;
+	}
+	return set.is_inverted;
+}
+
+bool apus_dp_element_matches(const uint8_t *data, const struct apus_dp_segment *s, uint32_t index,
+			     uint32_t code)
+{
+	const uint16_t element = element_at(data + s->at, index);
 
 	if (element <= APUS_DP_ELEMENT_ANY)
-		return element == c || element == APUS_DP_ELEMENT_ANY;
-	set = elements + 2 * (size_t)length +
-	      (size_t)(element - APUS_DP_ELEMENT_ANY - 1) * APUS_DP_SET_BYTES;
-	return set[c >> 3] >> (c & 7) & 1;
+		return element == code || element == APUS_DP_ELEMENT_ANY;
+	if (code > UINT8_MAX)
+		return has_long_character(data, set_of(data, s, element), code);
+	return set_of(data, s, element)[code >> 3] >> (code & 7) & 1;
 }
 
-/* `text` has at least the segment's length. */
-static bool segment_at(const uint8_t *data, const struct apus_dp_segment *s, const uint8_t *text)
+/* Matches a segment with varying characters at the start of [text, end). Returns its end, or NULL. */
+static inline const uint8_t *skip_elements(const uint8_t *data, const struct apus_dp_segment *s,
+					   const uint8_t *text, const uint8_t *end)
 {
-	if (!(s->flags & APUS_DP_SEGMENT_WILD))
-		return memcmp(data + s->at, text, s->length) == 0;
-	for (uint32_t i = 0; i < s->length; i++)
-		if (!apus_dp_element_matches(data + s->at, s->length, i, text[i]))
-			return false;
-	return true;
+	for (uint32_t i = 0; i < s->length; i++) {
+		const uint16_t element = element_at(data + s->at, i);
+
+		if (text == end)
+			return NULL;
+		if (element < APUS_DP_ELEMENT_ANY
+			    ? *text++ != element
+			    : !apus_dp_element_matches(data, s, i,
+						       apus_dp_next_character(&text, end)))
+			return NULL;
+	}
+	return text;
 }
 
-/* The first place of a segment in [text, end), or NULL. */
-static const uint8_t *find_segment(const uint8_t *data, const struct apus_dp_segment *s,
-				   const uint8_t *text, const uint8_t *end)
+/* Matches a segment at the start of [text, end), or behind a run at its first place. Returns its end, or
+ * NULL. The text has at least the segment's length. */
+static const uint8_t *skip_segment(const uint8_t *data, const struct apus_dp_segment *s,
+				   bool is_behind_run, const uint8_t *text, const uint8_t *end)
+{
+	const uint8_t *found;
+
+	if (s->flags & APUS_DP_SEGMENT_WILD) {
+		while (!(found = skip_elements(data, s, text, end)) && is_behind_run &&
+		       (size_t)(end - text) > s->length)
+			apus_dp_next_character(&text, end);
+		return found;
+	}
+	if (!is_behind_run)
+		return memcmp(data + s->at, text, s->length) == 0 ? text + s->length : NULL;
+	found = memmem(text, (size_t)(end - text), data + s->at, s->length);
+	return found ? found + s->length : NULL;
+}
+
+/* Where a segment must begin to reach to the end of [text, end), which has at least its length. */
+static const uint8_t *start_of_last(const uint8_t *data, const struct apus_dp_segment *s,
+				    const uint8_t *text, const uint8_t *end)
 {
 	if (!(s->flags & APUS_DP_SEGMENT_WILD))
-		return memmem(text, (size_t)(end - text), data + s->at, s->length);
-	for (; (size_t)(end - text) >= s->length; text++)
-		if (segment_at(data, s, text))
-			return text;
-	return NULL;
+		return end - s->length;
+	for (uint32_t i = s->length; i > 0 && end > text; i--)
+		end = end[-1] < 0x80 || element_at(data + s->at, i - 1) < APUS_DP_ELEMENT_ANY
+			      ? end - 1
+			      : last_character(text, end);
+	return end;
 }
 
 /* Matches one part against the whole of [text, end). */
@@ -52,20 +129,16 @@ static bool match_part(const uint8_t *data, const struct apus_dp_segment *s, con
 		       const uint8_t *end)
 {
 	for (;; s++) {
+		const bool is_behind_run = s->flags & APUS_DP_SEGMENT_STAR;
+		const bool is_last = s->flags & APUS_DP_SEGMENT_PART_END;
+
 		if ((size_t)(end - text) < s->length)
 			return false;
-		if (s->flags & APUS_DP_SEGMENT_PART_END) {
-			if (!(s->flags & APUS_DP_SEGMENT_STAR) && text + s->length != end)
-				return false;
-			return segment_at(data, s, end - s->length);
-		}
-		if (s->flags & APUS_DP_SEGMENT_STAR)
-			text = find_segment(data, s, text, end);
-		else if (!segment_at(data, s, text))
-			return false;
-		if (!text)
-			return false;
-		text += s->length;
+		if (is_last && is_behind_run)
+			text = start_of_last(data, s, text, end);
+		text = skip_segment(data, s, is_behind_run && !is_last, text, end);
+		if (!text || is_last)
+			return text && text == end;
 	}
 }
 
@@ -111,11 +184,18 @@ static bool elements_valid(const uint8_t *data, uint32_t data_bytes,
 
 	if (s->length > APUS_DP_WILD_LENGTH_MAX || room < 2 * (uint64_t)s->length)
 		return false;
-	sets = (room - 2 * (uint64_t)s->length) / APUS_DP_SET_BYTES;
+	sets = (room - 2 * (uint64_t)s->length) / sizeof(struct apus_dp_charset);
 	for (uint32_t i = 0; i < s->length; i++) {
 		uint16_t element = element_at(data + s->at, i);
+		struct apus_dp_charset set;
 
 		if (element > APUS_DP_ELEMENT_ANY + sets)
+			return false;
+		if (element <= APUS_DP_ELEMENT_ANY)
+			continue;
+		memcpy(&set, set_of(data, s, element), sizeof(set));
+		if (set.range_count > APUS_DP_SET_RANGES_MAX ||
+		    set.ranges_at + 2 * sizeof(uint32_t) * set.range_count > data_bytes)
 			return false;
 	}
 	return true;

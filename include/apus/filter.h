@@ -22,8 +22,9 @@
  * sender's type lacks has its default.
  *
  * Logic is two-valued: every predicate but IS NULL is false where a member is absent, also <>; and
- * `m NOT LIKE p` is `NOT (m LIKE p)`. Characters are bytes. Keywords are case-insensitive, member names
- * are not. Whatever the compiler does not fully understand is refused; nothing is approximated.
+ * `m NOT LIKE p` is `NOT (m LIKE p)`. Patterns count characters of UTF-8. Keywords are case-insensitive,
+ * member names are not. A number that meets a float member is rounded to float; all other comparisons are
+ * exact. Whatever the compiler does not fully understand is refused.
  */
 #ifndef APUS_FILTER_H
 #define APUS_FILTER_H

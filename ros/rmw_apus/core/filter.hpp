@@ -13,7 +13,7 @@ struct Filter {
 	std::vector<std::string> parameters;
 
 	std::vector<const char *> parameter_pointers() const;
-	/** The expression for Apus. ROS expects a float32 of 0.1 to equal `0.1`, and Apus compares exactly. So
+	/** The expression for Apus. Publishers of Apus up to 0.7 find a float32 of 0.1 unequal to `0.1`. So
 	 *  each number that meets a float32 field is replaced by the nearest float32. */
 	std::string adapted(const Layout &layout) const;
 };

@@ -122,6 +122,7 @@ FLOATS = [0.0, -0.0, 1.0, -1.0, 1.5, 0.1, -2.5, 3.0, 1e10, -1e300, math.inf, -ma
           5e-324, -5e-324, 2.0**53, 2.0**53 + 2, 2.0**63, -2.0**63, 2.0**64, 2.0**31, 1e22, 1.7976931348623157e308,
           struct.unpack('<f', struct.pack('<f', 0.1))[0], 1e-45, 255.0, 1e30]
 WORDS = ['', 'A', 'B', 'RED', 'GREEN', 'BLUE', 'RE', 'REDDER', "it's", 'a b', 'zz', 'caf\u00e9', '%0', 'CALM']
+CHARACTERS = {bytes([v]).decode(errors='surrogateescape') for v in range(256)} | {'\u00e9'}
 
 
 def zero(type_):
@@ -389,17 +390,22 @@ def parse_pattern(path, kind, rest, binder):
     if kind != 'string' or len(rest) not in (2, 4) or operand(rest[1])[0] == 'word':
         raise Invalid
     binder.used.add(path[1])
-    pattern, escape = binder.constant(kind, ('string', 0), rest[1]).decode('latin-1'), None
+    pattern, escape = binder.constant(kind, ('string', 0), rest[1]).decode(errors='surrogateescape'), None
     if len(rest) == 4:
         if rest[0][1] != 'LIKE' or rest[2] != ('key', 'ESCAPE') or operand(rest[3])[0] == 'word':
             raise Invalid
-        escape = binder.constant(kind, ('string', 0), rest[3]).decode('latin-1')
-        if len(escape) != 1:
+        escape = binder.constant(kind, ('string', 0), rest[3]).decode(errors='surrogateescape')
+        if len(escape) != 1 or code(escape) > 255:
             raise Invalid
     if len(pattern) > 64:  # a damaged quote has swallowed some terms; the compiler has a limit there
         raise OverflowError
     text = like(pattern, escape) if rest[0][1] == 'LIKE' else match(pattern)
-    return ('RE', path[1], re.compile(text.encode('latin-1'), re.S))
+    return ('RE', path[1], re.compile(text, re.S))
+
+
+def code(character):
+    """A byte that is no UTF-8 sorts by its value, before all longer characters."""
+    return int.from_bytes(character.encode(errors='surrogateescape'), 'big')
 
 
 def like(pattern, escape):
@@ -436,19 +442,19 @@ def match(pattern):
                         at += 1
                         if at >= len(pattern):
                             raise Invalid
-                    ends.append(ord(pattern[at]))
+                    ends.append(code(pattern[at]))
                     at += 1
                     if len(ends) == 2 or pattern[at:at + 1] != '-' or pattern[at + 1:at + 2] in ('', ']'):
                         break
                     at += 1
                 if ends[-1] < ends[0]:
                     raise Invalid
-                chars |= set(range(ends[0], ends[-1] + 1))
+                chars |= {v for v in CHARACTERS if ends[0] <= code(v) <= ends[-1]}
                 if at >= len(pattern):
                     raise Invalid
             at += 1
-            chars = (set(range(256)) - chars if inverted else chars) - {ord('/')}
-            out += '[' + ''.join('\\x%02x' % v for v in sorted(chars)) + ']' if chars else '(?!)'
+            chars = (CHARACTERS - chars if inverted else chars) - {'/'}
+            out += '[' + ''.join(map(re.escape, sorted(chars))) + ']' if chars else '(?!)'
         elif c == '\\':
             if at == len(pattern):
                 raise Invalid
@@ -552,6 +558,8 @@ class Binder:
             if token[0] != 'number':
                 raise Invalid
             what, value = number(token[1])
+            if type_[0] == 'f32' and Fraction(2)**-150 < abs(value) < 2**128 - 2**103:
+                return Fraction(single(value if what == 'integer' else token[1].rstrip('fF')))
             if what == 'integer' or kind in ('integer', 'float'):
                 return value
             if bare is None or kind == 'bitmask':
@@ -610,7 +618,7 @@ def evaluate(node, sample, type_):
         return (lookup(sample, node[1], type_) is None) != node[2]
     if node[0] == 'RE':
         text = lookup(sample, node[1], type_)
-        return text is not None and node[2].fullmatch(text) is not None
+        return text is not None and node[2].fullmatch(text.decode(errors='surrogateescape')) is not None
     a, b = (lookup(sample, v[1], type_) if v[0] == 'member' else v[1] for v in (node[1], node[3]))
     if a is None or b is None:
         return False
@@ -685,7 +693,7 @@ def random_pattern(rng, parameters):
     special = ['%', '_', '%', '_', '!'] if op.upper() == 'LIKE' else \
         ['*', '*', '?', '[', ']', '!', '-', ',', '/', '\\', '[RB]', '[!A-D]', '[a-z]', '^']
     text = ''.join(rng.choice(special) if rng.random() < 0.5 else
-                   rng.choice(['R', 'E', 'D', 'RE', 'ED', 'A', 'B', 'a', 'z', ' ', '\xe9', "'"])
+                   rng.choice(['R', 'E', 'D', 'RE', 'ED', 'A', 'B', 'a', 'z', ' ', '\xe9', '\xc3\xa9', "'"])
                    for _ in range(rng.choice([0, 1, 2, 3, 4, 6])))
     escape = rng.choice(["", "", " ESCAPE '!'"]) if op == 'LIKE' else ''
     text = quote(rng, text.encode('latin-1'))

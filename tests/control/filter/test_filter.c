@@ -270,9 +270,14 @@ static void integers_meet_floats_exactly(void **state)
 		{"i32 < 3.5", 1},
 		{"i32 = 3.5", 0},
 		{"i32 <> 3.5", 1},
-		/* f32 is the float next to 0.1, above the double 0.1. */
-		{"f32 = 0.1", 0},
-		{"f32 > 0.1", 1},
+		/* f32 is the float next to 0.1, above the double 0.1. A constant is rounded to float. */
+		{"f32 = 0.1", 1},
+		{"f32 > 0.1", 0},
+		{"0.1 >= f32", 1},
+		{"f32 BETWEEN 0 AND 0.1", 1},
+		{"f32 IN (0.2, 0.1)", 1},
+		{"f32 = 0.10000001", 0},
+		{"f32 < 1e39", 1},
 		{"f32 = 0.1F", 1},
 		{"f32 < f64", 1},
 	};
@@ -325,7 +330,9 @@ static void special_floats(void **state)
 	s.f32 = -0.0f;
 	CHECK_ROWS(&filter_scalars, &s, with_limits);
 	s.f32 = 1e-45f; /* the smallest denormal */
-	assert_int_equal(match(&filter_scalars, &s, "f32 > 0 AND f32 < 1.5e-45"), 1);
+	assert_int_equal(match(&filter_scalars, &s, "f32 > 1e-50 AND f32 = 1.5e-45"), 1);
+	s.f32 = 123456789.0f;
+	assert_int_equal(match(&filter_scalars, &s, "f32 = 123456789"), 1);
 }
 
 static void other_kinds(void **state)

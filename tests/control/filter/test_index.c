@@ -318,7 +318,8 @@ static void merged_programs_agree(void **state)
 				.color = "aaaaaaa", .x = rand() % 11 - 5, .y = rand() % 11 - 5};
 			int n;
 
-			random_text(s.color + (i % 5 ? 0 : 7), "ab/", rand() % 5);
+			random_text(s.color + (i % 5 ? 0 : 7), i % 3 ? "ab/" : "a\xc3\xa9",
+				    rand() % 5);
 			n = apus_type_encode(&apus_shape_type, &s, i & 1 ? APUS_XCDR1 : APUS_XCDR2,
 					     i & 2, payload, sizeof(payload));
 			compare(index, payload, i ? (size_t)n : 7, passed);
