@@ -15,7 +15,7 @@ _is_by_value = False
 
 
 class DtypeWarning(UserWarning, ValueError):
-    """A field has accepted an array or a member of another enum, although not every value of that type fits it."""
+    """A field has accepted an array, although not every value of its dtype fits it."""
 
 
 def fit_arrays_by_value(enabled: bool = True) -> None:

@@ -138,33 +138,27 @@ def _pack_float(model: Type, value: Any) -> Any:
     return result
 
 
-def _labels(cls: Any, number: int | None = None) -> set[str]:
-    """The names of a number in an enum, or all names, spelled so that Side.Buy and Side.SIDE_BUY are equal."""
-    names = {name.replace("_", "").lower() for name, member in cls.__members__.items() if number in (None, member)}
+def _labels(cls: Any, number: int) -> set[str]:
+    """The names of a number in an enum, spelled so that Side.Buy and Side.SIDE_BUY are equal."""
+    names = {name.replace("_", "").lower() for name, member in cls.__members__.items() if number == member}
     return names | {name.removeprefix(cls.__name__.replace("_", "").lower()) for name in names}
 
 
 @functools.lru_cache(typed=True)
-def _changes_label(cls: Any, value: Any) -> bool:
-    """Whether a member of another enum arrives under another label. Raises if the two enums contradict each other."""
-    number, changes = int(value), False
-    for part in [1 << bit for bit in range(64) if number >> bit & 1] if issubclass(cls, enum.Flag) else [number]:
-        given, wanted = _labels(type(value), part), _labels(cls, part)
-        if given and wanted and not given & wanted:
-            if given & _labels(cls) or wanted & _labels(type(value)):
-                raise TypeError(_describe_label(cls, value))
-            changes = True
-    return changes
-
-
-def _describe_label(cls: Any, value: Any) -> str:
-    return (f"{value!r} belongs to another enum, and its number means {cls(int(value))!r}; "
-            "use the field's enum, or send the number with int()")
+def check_label(cls: Any, value: Any) -> None:
+    """Refuses a member of another enum that would arrive under another label."""
+    number = int(value)
+    is_mask = issubclass(cls, enum.Flag) and isinstance(value, enum.Flag)
+    for part in [1 << bit for bit in range(64) if number >> bit & 1] if is_mask else [number]:
+        given = _labels(type(value), part)
+        if given and not given & _labels(cls, part):
+            raise TypeError(f"{value!r} belongs to another enum, and its number means something else in "
+                            f"{cls.__name__}; use that enum, or send the number with int()")
 
 
 def _pack_integer(model: Type, value: Any) -> Any:
-    if model.labels and isinstance(value, enum.Enum) and isinstance(value, int) and _changes_label(model.cls, value):
-        warn_caller(_describe_label(model.cls, value))
+    if model.labels and isinstance(value, enum.Enum) and isinstance(value, int):
+        check_label(model.cls, value)
     if isinstance(value, np.ndarray):
         value = plain_array(value)
     if model.form == Form.TIME:

@@ -14,6 +14,7 @@ import numpy as np
 from . import _arrow, _native, _times
 from ._errors import InvalidError
 from ._model import Kind, Member, Type
+from ._values import check_label
 
 Value = bool | int | float | str | os.PathLike[str] | datetime.timedelta | Sequence[str] | Sequence[int] | None
 Parameter = bool | int | float | str | bytes | np.generic | datetime.datetime | datetime.timedelta
@@ -107,7 +108,11 @@ def watched_field(model: Type, path: str | None) -> Member | None:
 def keys(values: Iterable[Parameter], field: Member | None) -> tuple[str, ...]:
     """The keys of a watch list. A time is its nanoseconds, unless the field is a string."""
     is_text = field and field.type.kind == Kind.STRING
-    return tuple(_text(value if is_text else _times.integer_of(value)) for value in _listed(values, field))
+    listed = list(_listed(values, field))
+    for value in listed:
+        if field and field.type.labels and isinstance(value, enum.Enum) and isinstance(value, int):
+            check_label(field.type.cls, value)
+    return tuple(_text(value if is_text else _times.integer_of(value)) for value in listed)
 
 
 def literals(values: Iterable[Parameter]) -> tuple[str, ...]:

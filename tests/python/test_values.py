@@ -351,13 +351,16 @@ def test_nat_fits_only_a_time_field(desk):
 def test_a_member_of_another_enum_must_not_contradict_the_field(desk, base):
     own = base("Side", "BUY SELL")
     writer, reader = endpoints(desk, x=own)
-    for wrong in (base("Side", "SELL BUY").SELL, base("Side", "NONE BUY").NONE, base("Half", "SELL").SELL):
+    for wrong in (base("Side", "SELL BUY").SELL, base("Side", "NONE BUY").NONE, base("Half", "SELL").SELL,
+                  base("Direction", "LONG SHORT").LONG, base("Wider", "BUY SELL HOLD").HOLD):
         with pytest.raises(TypeError, match="T.x: .* another enum"):
             writer.write({"x": wrong})
+        with pytest.raises(TypeError, match="another enum"):
+            writer.write_array({"x": [wrong]})
+        with pytest.raises(TypeError, match="another enum"):
+            desk.reader("Watched", make_dataclass("Watched", [("x", own)]), watch=[wrong], watch_field="x")
     writer.write_array({"x": [1, own.BUY, base("Mine", "Buy").Buy, base("Side", "SIDE_BUY").SIDE_BUY]})
-    with pytest.warns(apus.DtypeWarning, match="LONG.* another enum") as caught:
-        writer.write({"x": base("Direction", "LONG SHORT").LONG})
-    assert taken(reader) == [own.BUY] * 5 and caught[0].filename == __file__
+    assert taken(reader) == [own.BUY] * 4
 
 
 def test_itertuples_keeps_gaps(desk):
