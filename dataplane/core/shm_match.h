@@ -149,13 +149,14 @@ struct apus_dp_shm_in {
 	uint64_t polls_from; /* the ordinal from which the seat says that the reader polls */
 	struct apus_dp_reader_state *state;
 	struct apus_dp_shm_in *next_polled, *next_of_bit;
-	uint64_t active_round, active_ordinal; /* when a poll last saw the reader advance */
-	uint64_t assertions;                   /* of the page's, those that have been acted on */
-	bool is_polled;                        /* it is in the worker's list */
-	bool is_unsure; /* the writer may have missed that the seat is armed */
-	bool is_left;   /* the worker has left its records to the application's takes */
-	bool has_hole;  /* before the next sample */
-	bool ended;     /* the match has; under the worker lock */
+	struct apus_dp_shm_in *previous_of_reader; /* NULL while the log is dormant */
+	uint64_t active_round, active_ordinal;     /* when a poll last saw the reader advance */
+	uint64_t assertions; /* of the page's, those that have been acted on */
+	bool is_polled;      /* it is in the worker's list */
+	bool is_unsure;      /* the writer may have missed that the seat is armed */
+	bool is_left;        /* the worker has left its records to the application's takes */
+	bool has_hole;       /* before the next sample */
+	bool ended;          /* the match has; under the worker lock */
 	struct apus_dp_slip slip;
 	uint32_t quota, ticket_max;
 	uint32_t lend_max; /* slots that may stay with the reader's history */
@@ -236,6 +237,10 @@ void apus_dp_shm_in_resume(struct apus_dp_worker *worker, struct apus_dp_shm_in 
 
 /** Takes a burst of records from each log that has some for a worker. Returns how many. */
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);
+/** True if a writer has set a ready bit, perhaps that of a dormant log. */
+bool apus_dp_shm_has_bits(const struct apus_dp_worker *worker);
+/** Puts the logs with such bits into the polled list, and into the lists of their readers. */
+void apus_dp_shm_list_ready(struct apus_dp_worker *worker, struct apus_mono now);
 /** Before a worker sleeps: asks all writers to wake it. False: something has come; do not sleep. */
 bool apus_dp_shm_doze(struct apus_dp_worker *worker);
 /** Undoes that for a thread that polls for a while, and puts the log with the latest records into the polled list. */

@@ -55,7 +55,7 @@ static void sweep(struct apus_dp_timer *timer, struct apus_mono now)
 
 	apus_dp_history_shed(&r->inbox.history, now);
 	if (apus_dp_reader_sweep(r, now))
-		apus_dp_reader_ask_again(r, false, now);
+		apus_dp_reader_ask_again(r, 0, now);
 	if (r->durable.resume)
 		apus_dp_resume_review(r->durable.resume, now);
 	apus_dp_reader_schedule_sweep(r, now);

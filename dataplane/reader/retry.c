@@ -8,6 +8,10 @@
 #define ROOM_ENOUGH 32
 /* Promises of room lapse after this time, because their writers may have nothing to send. */
 #define PROMISE_NS (100 * APUS_NS_PER_MS)
+/* With more writers, not every take is worth a pass over them. */
+#define FEW_WRITERS 4
+/* Room that waits for further takes is dealt out after this time at the latest. */
+#define GATHER_NS (10 * APUS_NS_PER_MS)
 
 /* Room for one sample at a time would cost a refusal for each take. An application that waits to
  * be told of samples does not come back by itself, so its rings are never spared. */
@@ -62,26 +66,51 @@ static bool serve(struct apus_dp_reader_state *s, bool spare, bool gathers, stru
 	return r->room.any_refused;
 }
 
+/* A pass costs a step for each writer, so it waits until as many samples have been taken, or a fifth of the history. */
+static bool gathers_room(struct apus_dp_reader *r, uint32_t taken, struct apus_mono now)
+{
+	if (r->match_count <= FEW_WRITERS || taken == 0)
+		return false;
+	r->room.taken += taken;
+	if (r->room.taken >= r->match_count || r->room.taken >= r->inbox.history.sample_count / 4)
+		return false;
+	if (r->room.taken == taken)
+		apus_dp_wheel_arm_by(&r->worker->wheel, &r->sweep_timer,
+				     apus_mono_add(now, GATHER_NS));
+	return true;
+}
+
 /* The writers get room in turns, whatever their route. A turn ends when the writer has got more than a little,
  * or when the promises lapse (scene reader/room-in-turns). */
-void apus_dp_reader_ask_again(struct apus_dp_reader *reader, bool more, struct apus_mono now)
+void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, struct apus_mono now)
 {
 	const bool lapses = reader->match_count > 1 && reader->inbox.history.options.keep_all &&
 			    !apus_dp_reader_shares(reader, now);
-	const bool spare = more && !lapses && spares_rings(reader);
+	const bool spare = taken && !lapses && spares_rings(reader);
 	bool waits = false;
 
 	if (!reader->room.any_refused ||
-	    (spare && reader->room.shm_spared && reader->match_count == 1))
+	    (spare && reader->room.shm_spared && reader->match_count == 1) ||
+	    (!apus_dp_subscriber_is_ordered(reader->config.subscriber) &&
+	     gathers_room(reader, taken, now)))
 		return;
 	reader->room.shm_spared = false;
-	APUS_DP_EACH_WRITER (s, reader)
+	reader->room.taken = 0;
+	for (uint32_t i = 0; i < reader->match_count && reader->room.promised; i++) {
+		struct apus_dp_reader_state *s = reader->matches[i];
+
 		promise(s, apus_seq_min(s->promised_end - s->net.window.next, s->promised), now);
+	}
 	if (lapses)
 		reader->room.promised_until = apus_mono_add(now, PROMISE_NS);
 	for (uint32_t i = reader->room.turn, end = i + reader->match_count; i < end; i++) {
 		int64_t got = apus_dp_reader_room(reader) - reader->room.promised;
 
+		if (taken && reader->match_count > FEW_WRITERS &&
+		    apus_dp_reader_room(reader) == 0) {
+			waits = true;
+			break;
+		}
 		waits |= serve(reader->matches[i % reader->match_count], spare, !lapses, now);
 		got -= apus_dp_reader_room(reader) - reader->room.promised;
 		if (got <= 0)

@@ -10,6 +10,9 @@
  * While the application keeps taking from a reader, even in vain, the worker *leaves* that reader's logs to the takes.
  * It neither drains nor arms them, so a sample goes straight to a take, and its write needs no fence. A poll takes over
  * once the takes stop; a worker thread that sleeps sets a timer for that.
+ *
+ * A take reads one word of each log in its reader's list. So the armed logs of a reader with many writers leave that list.
+ * They are *dormant* until a poll or a take finds their ready bits.
  */
 #include "dataplane/reader/shm/record.h"
 #include "dataplane/reader/take/take.h"
@@ -26,6 +29,39 @@
 #define LEFT_NS (5 * UNSURE_NS / 2)
 /* That thread arms a log again that has had no record for this long, and so sleeps undisturbed. */
 #define SILENT_NS APUS_NS_PER_MS
+/* So many logs of a reader are never dormant. */
+#define FEW_LOGS 4
+
+/* ---- the list of a reader ------------------------------------------------------------------- */
+
+/* The log comes last in turn. */
+static void link_log(struct apus_dp_reader *r, struct apus_dp_shm_in *end)
+{
+	if (r->logs.count++ == 0)
+		r->logs.next = end->previous_of_reader = end;
+	end->next_of_reader = r->logs.next;
+	end->previous_of_reader = r->logs.next->previous_of_reader;
+	end->previous_of_reader->next_of_reader = end;
+	r->logs.next->previous_of_reader = end;
+}
+
+static void unlink_log(struct apus_dp_reader *r, struct apus_dp_shm_in *end)
+{
+	end->previous_of_reader->next_of_reader = end->next_of_reader;
+	end->next_of_reader->previous_of_reader = end->previous_of_reader;
+	end->previous_of_reader = NULL;
+	r->logs.count--;
+	if (r->logs.next == end)
+		r->logs.next = r->logs.count ? end->next_of_reader : NULL;
+}
+
+static void rouse(struct apus_dp_shm_in *end)
+{
+	if (end->previous_of_reader)
+		return;
+	end->state->reader->logs.dormant_count--;
+	link_log(end->state->reader, end);
+}
 
 /* ---- arming --------------------------------------------------------------------------------- */
 
@@ -66,10 +102,16 @@ static bool arm(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
  * matches between `link` and the match. */
 static struct apus_dp_shm_in **unlist(struct apus_dp_shm_in **link, struct apus_dp_shm_in *end)
 {
+	struct apus_dp_reader *r = end->state->reader;
+
 	while (*link != end)
 		link = &(*link)->next_polled;
 	*link = end->next_polled;
 	end->is_polled = false;
+	if (r->logs.count > FEW_LOGS && end->previous_of_reader && !end->is_stalled) {
+		unlink_log(r, end);
+		r->logs.dormant_count++;
+	}
 	return link;
 }
 
@@ -101,6 +143,7 @@ void apus_dp_shm_wake(struct apus_dp_worker *worker)
 		apus_shm_seat_attend(end->log.at.seat, APUS_SHM_AWAKE);
 		end->active_round = worker->shm_round;
 		apus_dp_shm_in_poll(worker, end);
+		rouse(end);
 	}
 	for (uint32_t i = 0; i < worker->shm_index_count; i++)
 		apus_shm_ready_wake(worker->shm_index[i].shared);
@@ -154,10 +197,26 @@ static APUS_NOINLINE void list_ready(struct apus_dp_worker *worker, struct apus_
 			for (; end; end = end->next_of_bit) {
 				__builtin_prefetch(apus_shm_log_cell(&end->log, 0));
 				apus_dp_shm_in_poll(worker, end);
+				rouse(end);
 				read_page(end, now);
 			}
 		}
 	}
+}
+
+bool apus_dp_shm_has_bits(const struct apus_dp_worker *worker)
+{
+	for (uint32_t i = 0; i < worker->shm_index_count; i++)
+		if (apus_shm_ready_has_bits(worker->shm_index[i].shared))
+			return true;
+	return false;
+}
+
+APUS_ALWAYS_INLINE void apus_dp_shm_list_ready(struct apus_dp_worker *worker, struct apus_mono now)
+{
+	for (uint32_t i = 0; i < worker->shm_index_count; i++)
+		if (APUS_UNLIKELY(apus_shm_ready_has_bits(worker->shm_index[i].shared)))
+			list_ready(worker, worker->shm_index[i].bitmap, now);
 }
 
 /* True if a backlog is as well off in the log as in the history, while the application works it off. With keys, an
@@ -241,9 +300,7 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 	int work = 0;
 
 	worker->shm_polled_at = now;
-	for (uint32_t i = 0; i < worker->shm_index_count; i++)
-		if (APUS_UNLIKELY(apus_shm_ready_has_bits(worker->shm_index[i].shared)))
-			list_ready(worker, worker->shm_index[i].bitmap, now);
+	apus_dp_shm_list_ready(worker, now);
 	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
 		const bool has_records = apus_shm_log_exceeds(&end->log, 0);
 		bool stays;
@@ -256,6 +313,7 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 			link = &end->next_polled;
 			continue;
 		}
+		rouse(end);
 		if (has_records)
 			apus_dp_log_prefetch_next(end);
 		end->is_left = is_left_to_takes(worker, end, has_records, previous, now);
@@ -283,10 +341,7 @@ static void join(struct apus_dp_reader_state *s)
 	struct apus_dp_shm_in *end = s->shm;
 	struct apus_dp_shm_bitmap *b = end->bitmap;
 
-	if (r->logs.count++ == 0)
-		r->logs.next = end->next_of_reader = end;
-	end->next_of_reader = r->logs.next->next_of_reader;
-	r->logs.next->next_of_reader = end;
+	link_log(r, end);
 	if (b->match_count++ == 0) {
 		worker->shm_index[worker->shm_index_count].shared = b->shared;
 		worker->shm_index[worker->shm_index_count++].bitmap = b;
@@ -321,7 +376,7 @@ static void leave(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_worker *worker = r->worker;
-	struct apus_dp_shm_in *end = s->shm, *before = end;
+	struct apus_dp_shm_in *end = s->shm;
 
 	if (worker->shm_latest == end)
 		worker->shm_latest = NULL;
@@ -332,10 +387,8 @@ static void leave(struct apus_dp_reader_state *s)
 	for (uint32_t i = 0; !end->bitmap->match_count && i < worker->shm_index_count; i++)
 		if (worker->shm_index[i].bitmap == end->bitmap)
 			worker->shm_index[i] = worker->shm_index[--worker->shm_index_count];
-	while (before->next_of_reader != end)
-		before = before->next_of_reader;
-	before->next_of_reader = end->next_of_reader;
-	r->logs.next = --r->logs.count ? before : NULL;
+	rouse(end);
+	unlink_log(r, end);
 	worker->other_matches++;
 	s->shm->is_stalled = false;
 }

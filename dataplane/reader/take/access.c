@@ -421,7 +421,7 @@ static APUS_ALWAYS_INLINE void conclude(struct apus_dp_reader *r, bool removes, 
 		apus_dp_reader_lower_event(r);
 	if (APUS_UNLIKELY(r->room.any_refused) && removes &&
 	    (count || r->room.shm_spared || h->first == APUS_DP_NONE))
-		apus_dp_reader_ask_again(r, count && !is_exhausted, now);
+		apus_dp_reader_ask_again(r, is_exhausted ? 0 : count, now);
 }
 
 static APUS_ALWAYS_INLINE void take_stored(struct apus_dp_reader *r, struct apus_dp_take *take,

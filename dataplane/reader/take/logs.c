@@ -111,9 +111,12 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dp_reader *r, struct apus_dp_
 APUS_ALWAYS_INLINE struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_reader *r,
 							      struct apus_dp_take *take)
 {
-	struct apus_dp_shm_in *end = r->logs.next;
+	struct apus_dp_shm_in *end;
 	struct apus_mono now = {0};
 
+	if (APUS_UNLIKELY(r->logs.dormant_count) && apus_dp_shm_has_bits(r->worker))
+		apus_dp_shm_list_ready(r->worker, now = apus_quick_mono(&r->worker->clock));
+	end = r->logs.next;
 	r->logs.is_announced = false;
 	for (uint32_t left = r->logs.count; left > 0; left--, end = end->next_of_reader) {
 		uint64_t until;

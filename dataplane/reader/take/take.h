@@ -64,7 +64,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_reader_has_records(const struct apus_dp_r
 		if (apus_shm_log_exceeds(&end->log, 0) && !end->is_stalled)
 			return true;
 	}
-	return false;
+	return APUS_UNLIKELY(r->logs.dormant_count) && apus_dp_shm_has_bits(r->worker);
 }
 
 /** Precedes a call that shows the reader's state: receives what a poll has left to the takes (shm/ready.c). */

@@ -263,6 +263,52 @@ static void a_loop_that_stops_polling_hides_nothing(void **state)
 	assert_int_equal(take_ticks(1), 1);
 }
 
+#define CROWD 40
+
+static void make_crowd(struct apus_writer **crowd)
+{
+	for (uint32_t i = 0; i < CROWD; i++)
+		crowd[i] = tick_writer(&p, "Loop", true);
+	for (uint32_t i = 0; i < CROWD; i++)
+		route_match(&p, crowd[i], 1, r, CROWD + 1);
+	route_settle(&p);
+}
+
+static void a_take_skips_idle_writers_and_misses_none(void **state)
+{
+	struct apus_writer *crowd[CROWD];
+
+	(void)state;
+	make_crowd(crowd);
+	assert_in_range(r->dp->logs.count, 1, 5);
+	for (uint32_t i = 0; i < CROWD; i++) {
+		assert_int_equal(take_ticks(1), 0);
+		assert_int_equal(apus_write(crowd[i], &(struct tick){0, i}), 0);
+		assert_int_equal(take_ticks(2), 1);
+	}
+}
+
+static void many_writers_are_served_once_in_many_takes(void **state)
+{
+	enum { EACH = 100 };
+	struct apus_writer *crowd[CROWD];
+	uint32_t next[CROWD] = {0}, refills = 0;
+	struct tick tick;
+
+	(void)state;
+	make_crowd(crowd);
+	for (uint32_t n = 0; n < CROWD * EACH; n++)
+		assert_int_equal(apus_write(crowd[n % CROWD], &(struct tick){0, n}), 0);
+	route_settle(&p);
+	for (uint32_t n = 0; n < CROWD * EACH; n++) {
+		while (apus_take_next(r, &tick, NULL, NULL) != 1)
+			route_settle(&p);
+		assert_int_equal(tick.number / CROWD, next[tick.number % CROWD]++);
+		refills += r->dp->room.any_refused && r->dp->room.taken == 0;
+	}
+	assert_in_range(refills, 1, CROWD * EACH / 10);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -278,6 +324,8 @@ int main(void)
 		TEST(a_log_that_was_left_wakes_a_loop_that_goes_to_sleep),
 		TEST(a_poll_closes_the_batches_of_a_loop),
 		TEST(a_loop_that_stops_polling_hides_nothing),
+		TEST(a_take_skips_idle_writers_and_misses_none),
+		TEST(many_writers_are_served_once_in_many_takes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
