@@ -56,7 +56,7 @@ enum apus_ctl_announce_types {
 	APUS_CTL_ANNOUNCE_NEVER
 };
 enum apus_ctl_hugepages { APUS_CTL_HUGE_OFF = 0, APUS_CTL_HUGE_ON, APUS_CTL_HUGE_AUTO };
-enum apus_ctl_type_matching { APUS_CTL_TYPES_NAMES = 0, APUS_CTL_TYPES_STRICT = 1 };
+enum apus_ctl_type_matching { APUS_CTL_TYPES_NAMES, APUS_CTL_TYPES_STRICT, APUS_CTL_TYPES_LENIENT };
 
 /** One initial peer: a host, and the metatraffic port, or 0 for those of participant 0 … peers_max_index. */
 struct apus_ctl_peer {

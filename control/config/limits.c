@@ -28,7 +28,7 @@ static const char *const send_thread_words[] = {"caller", "worker", NULL};
 static const char *const idle_words[] = {"poll", "pause", "block", NULL};
 static const char *const announce_words[] = {"auto", "always", "never", NULL};
 static const char *const wchar_words[] = {"auto", "2", "4", NULL};
-static const char *const type_words[] = {"names", "strict", NULL};
+static const char *const type_words[] = {"names", "strict", "lenient", NULL};
 
 #define NUMBER(name, unit, def, range, lo, hi, field, help)                                   \
 	{                                                                                     \
@@ -399,9 +399,10 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "Largest fragment of a sample. A number turns path MTU probing off."),
 
 	/* Matching and filters. */
-	WORD("type_matching", "names", "names | strict", type_words, type_matching,
+	WORD("type_matching", "names", "names | strict | lenient", type_words, type_matching,
 	     "How to match a peer that announces no type hash. names accepts an equal type "
-	     "name; strict refuses."),
+	     "name; strict refuses. lenient is as names, and also accepts another ROS type hash, "
+	     "and Fast DDS for an enum with @bit_bound."),
 	WORD("fast_dds.wchar_bytes", "auto", "auto | 2 | 4", wchar_words, fast_dds_wchar,
 	     "Size of a character in a wstring of Fast DDS 2: 4 with Fast CDR 1, and 2 with Fast CDR 2. "
 	     "auto assumes 4, and warns."),

@@ -223,8 +223,8 @@ static bool same_protocol(const struct apus_wire_endpoint_record *a,
 
 static bool no_longer_fits(const struct apus_ctl_graph *g, const struct apus_ctl_match *m)
 {
-	return apus_ctl_graph_peer_mismatch(g, endpoint_at(g, m->writer)->record,
-					    endpoint_at(g, m->reader)->record, &g->config.types);
+	return apus_ctl_graph_pair_mismatch(g, endpoint_at(g, m->writer), endpoint_at(g, m->reader),
+					    &g->config.types);
 }
 
 /* To the one that changes, what was matched until now becomes incompatible and nothing else. Its counterparts

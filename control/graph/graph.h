@@ -70,6 +70,7 @@ struct apus_ctl_type_rule {
 	bool (*explain)(void *user, const struct apus_wire_endpoint_record *writer,
 			const struct apus_wire_endpoint_record *reader, char *why_out);
 	uint8_t fast_dds_wchar; /**< enum apus_wire_wchar */
+	bool is_lenient;        /**< see apus_ctl_graph_type_conflict() */
 };
 
 /** The limits of the graph's tables. */
@@ -478,9 +479,11 @@ uint32_t apus_ctl_store_id(const struct apus_ctl_participant *participant);
 /** True for a user endpoint of Apus that has one of APUS_TRAITS_FOR_PEERS. */
 bool apus_ctl_endpoint_has_trait(const struct apus_ctl_endpoint *endpoint, uint16_t trait);
 
-/** Why a writer and a reader, in either order, do not match because only one has a key; else NULL.
- *  Apus accepts such a pair, and some vendors do not. */
-const char *apus_ctl_graph_key_mismatch(const struct apus_ctl_graph *graph,
-					const struct apus_guid *a, const struct apus_guid *b);
+/** Why a writer and a reader, in either order, do not match whatever their XTypes information says, with
+ *  the remedy; else NULL. Only one has a key, and a vendor refuses that. Or, unless the rule is lenient,
+ *  their ROS type hashes differ, or Fast DDS would give an enum another width. */
+const char *apus_ctl_graph_type_conflict(const struct apus_ctl_graph *graph,
+					 const struct apus_ctl_endpoint *a,
+					 const struct apus_ctl_endpoint *b);
 
 #endif

@@ -7,7 +7,10 @@
 #include "control/graph/internal.h"
 
 #include "base/fresh.h"
-#include "wire/rtps/quirks.h"
+#include "wire/cdr/transcode.h"
+#include "wire/discovery/form.h"
+
+#define ROS_HASH_DIGITS 64
 
 static bool is_keyed(const struct apus_guid *guid)
 {
@@ -40,6 +43,65 @@ const char *apus_ctl_graph_key_mismatch(const struct apus_ctl_graph *g, const st
 	const char *difference = apus_ctl_key_difference(a, b);
 
 	return difference && (compares_keys(g, a) || compares_keys(g, b)) ? difference : NULL;
+}
+
+/* The digits of the hash that a ROS 2 endpoint has in its USER_DATA since Iron, or NULL. */
+static const char *ros_type_hash(const struct apus_ctl_endpoint *e)
+{
+	static const char key[] = "typehash=RIHS01_";
+	const struct apus_bytes data = apus_wire_endpoint_record_data(e->record).user_data;
+	const char *found =
+		data.bytes > ROS_HASH_DIGITS
+			? memmem(data.data, data.bytes - ROS_HASH_DIGITS, key, strlen(key))
+			: NULL;
+
+	/* "sertypehash" is that of a whole service. */
+	return found && (found == data.data || found[-1] == ';') ? found + strlen(key) : NULL;
+}
+
+static const char *ros_conflict(const struct apus_ctl_endpoint *writer,
+				const struct apus_ctl_endpoint *reader)
+{
+	const char *offered = ros_type_hash(writer);
+	const char *wanted = offered ? ros_type_hash(reader) : NULL;
+	const bool is_apus =
+		reader->is_local || reader->participant->record.vendor == APUS_WIRE_VENDOR;
+
+	if (!wanted || memcmp(offered, wanted, ROS_HASH_DIGITS) == 0)
+		return NULL;
+	if (!is_apus)
+		return "the ROS type hashes differ; use the same interface files on both sides, or "
+		       "override with the setting type_matching = lenient";
+	return reader->record->qos.consistency.ignore_member_names
+		       ? NULL
+		       : "the ROS type hashes differ; use the same interface files on both sides, or "
+			 "override with the reader's QoS ignore_member_names=on";
+}
+
+static const char *enum_conflict(const struct apus_ctl_endpoint *own,
+				 const struct apus_ctl_endpoint *other)
+{
+	const struct apus_wire_participant_record *peer = &other->participant->record;
+
+	if (!own->own ||
+	    apus_wire_dialect_of(apus_wire_quirks(peer->vendor, peer->product)) ==
+		    APUS_WIRE_STANDARD ||
+	    !own->own->local.type || !apus_wire_has_narrow_enum(own->own->local.type))
+		return NULL;
+	return "Fast DDS-Gen ignores @bit_bound on an enum; use int8 or int16 on both sides, or, if the "
+	       "peer obeys it, set type_matching = lenient";
+}
+
+const char *apus_ctl_graph_type_conflict(const struct apus_ctl_graph *g,
+					 const struct apus_ctl_endpoint *a,
+					 const struct apus_ctl_endpoint *b)
+{
+	const char *conflict = apus_ctl_graph_key_mismatch(g, &a->guid, &b->guid);
+
+	if (conflict || g->config.types.is_lenient)
+		return conflict;
+	conflict = a->is_writer ? ros_conflict(a, b) : ros_conflict(b, a);
+	return conflict ? conflict : a->own ? enum_conflict(a, b) : enum_conflict(b, a);
 }
 
 bool apus_ctl_graph_has_counted(const struct apus_ctl_endpoint *e,

@@ -292,4 +292,8 @@ int apus_ctl_graph_peer_mismatch(const struct apus_ctl_graph *g,
 				 const struct apus_wire_endpoint_record *reader,
 				 const struct apus_ctl_type_rule *types);
 
+/** The part of apus_ctl_graph_type_conflict() that concerns keys. */
+const char *apus_ctl_graph_key_mismatch(const struct apus_ctl_graph *graph,
+					const struct apus_guid *a, const struct apus_guid *b);
+
 #endif

@@ -94,6 +94,15 @@ static int or_keys(const struct apus_ctl_graph *g, int policy, const struct apus
 										  : policy;
 }
 
+/* The rest of the rule, for endpoints that are in the graph. */
+static int or_conflict(const struct apus_ctl_graph *g, int policy,
+		       const struct apus_ctl_endpoint *a, const struct apus_ctl_endpoint *b)
+{
+	return policy == APUS_POLICY_NONE && apus_ctl_graph_type_conflict(g, a, b)
+		       ? APUS_POLICY_TYPE
+		       : policy;
+}
+
 int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *g,
 				 const struct apus_ctl_endpoint *writer,
 				 const struct apus_ctl_endpoint *reader,
@@ -101,8 +110,9 @@ int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *g,
 {
 	if (strcmp(apus_ctl_graph_topic(g, writer), apus_ctl_graph_topic(g, reader)) != 0)
 		return APUS_POLICY_TOPIC;
-	return or_keys(g, apus_ctl_graph_peer_mismatch(g, writer->record, reader->record, types),
-		       &writer->guid, &reader->guid);
+	return or_conflict(g,
+			   apus_ctl_graph_peer_mismatch(g, writer->record, reader->record, types),
+			   writer, reader);
 }
 
 /* ---- candidates --------------------------------------------------------------------------------- */
@@ -431,14 +441,15 @@ void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *en
 {
 	for (uint32_t i = 0; i < verdict_count; i++) {
 		struct apus_ctl_endpoint *other = endpoint_at(g, g->verdicts[i].idx);
+		const int policy = or_conflict(g, g->verdicts[i].policy, endpoint, other);
 		enum apus_ctl_room room = APUS_CTL_HAS_ROOM;
 
 		if (!endpoint->participant->proved || !other->participant->proved ||
 		    !admits(endpoint, other) || !admits(other, endpoint))
 			continue;
-		if (g->verdicts[i].policy != APUS_POLICY_NONE) {
-			apus_ctl_graph_warn_mismatch(g, endpoint, other, g->verdicts[i].policy);
-			apus_ctl_graph_warn_mismatch(g, other, endpoint, g->verdicts[i].policy);
+		if (policy != APUS_POLICY_NONE) {
+			apus_ctl_graph_warn_mismatch(g, endpoint, other, policy);
+			apus_ctl_graph_warn_mismatch(g, other, endpoint, policy);
 			continue;
 		}
 		if (g->config.may_match &&

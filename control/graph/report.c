@@ -27,8 +27,7 @@ enum {
 };
 _Static_assert(WARNED_LIMIT < 32, "a bit for each cause");
 
-#define ROS_HASH_DIGITS 64
-#define VALUE_BYTES     64
+#define VALUE_BYTES 64
 
 static const char *kind_name(bool is_writer)
 {
@@ -203,6 +202,14 @@ static const char *type_problem(const struct apus_ctl_type_rule *rule,
 	return rule->explain(rule->user, writer, reader, why) ? why : NULL;
 }
 
+/* How to get a match although a rule of assignability fails. */
+static const char *override_of(const char *why)
+{
+	return strstr(why, "in their id or their name")
+		       ? "; use the same IDL on both sides, or override with the reader's QoS ignore_member_names=on"
+		       : "; use the same IDL on both sides, or match by name with the setting announce_types = never";
+}
+
 static bool is_guess(const struct apus_wire_endpoint_record *record)
 {
 	return apus_endpoint_data_is_guess(apus_wire_endpoint_record_data(record));
@@ -217,7 +224,7 @@ static void warn_type(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 
 	if (!e->own || (counts ? apus_ctl_graph_has_counted(e, other) : has_warned(e, WARNED_TYPE)))
 		return;
-	problem = apus_ctl_graph_key_mismatch(g, &e->guid, &other->guid);
+	problem = apus_ctl_graph_type_conflict(g, e, other);
 	if (!problem)
 		problem = type_problem(&g->config.types, (e->is_writer ? e : other)->record,
 				       (e->is_writer ? other : e)->record, why);
@@ -225,10 +232,11 @@ static void warn_type(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 		apus_ctl_graph_count_inconsistent(g, e, other);
 	if (problem && is_first(e, WARNED_TYPE))
 		apus_warn("%s \"%s\" does not match %s " APUS_GUID_FORMAT
-			  ": incompatible type %s: %s",
+			  ": incompatible type %s: %s%s",
 			  kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
 			  kind_name(other->is_writer), APUS_GUID_ARGS(other->guid),
-			  apus_wire_record_text(e->record, e->record->type), problem);
+			  apus_wire_record_text(e->record, e->record->type), problem,
+			  problem == why ? override_of(why) : "");
 }
 
 void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
@@ -255,35 +263,6 @@ void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_end
 			apus_wire_record_text(other, other->type));
 }
 
-/* The digits of the hash that a ROS 2 endpoint has in its USER_DATA since Iron, or NULL. */
-static const char *ros_type_hash(const struct apus_ctl_endpoint *e)
-{
-	static const char key[] = "typehash=RIHS01_";
-	const struct apus_bytes data = apus_wire_endpoint_record_data(e->record).user_data;
-	const char *found =
-		data.bytes > ROS_HASH_DIGITS
-			? memmem(data.data, data.bytes - ROS_HASH_DIGITS, key, strlen(key))
-			: NULL;
-
-	return found ? found + strlen(key) : NULL;
-}
-
-/* ROS matches by type name alone, so the match stays. */
-static void warn_type_hash(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-			   const struct apus_ctl_endpoint *other)
-{
-	const char *ours = ros_type_hash(e);
-	const char *theirs = ours ? ros_type_hash(other) : NULL;
-
-	if (theirs && memcmp(ours, theirs, ROS_HASH_DIGITS) != 0 && is_first(e, WARNED_TYPE))
-		apus_warn("%s \"%s\" and %s " APUS_GUID_FORMAT
-			  " have different definitions of %s (their type hashes differ), so values "
-			  "may be wrong; use the same interface files on both sides",
-			  kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
-			  kind_name(other->is_writer), APUS_GUID_ARGS(other->guid),
-			  apus_wire_record_text(e->record, e->record->type));
-}
-
 static void warn_risk(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 		      const struct apus_ctl_endpoint *other, int cause, const char *risk)
 {
@@ -303,7 +282,6 @@ void apus_ctl_graph_warn_risks(struct apus_ctl_graph *g, struct apus_ctl_endpoin
 
 	if (!e->own)
 		return;
-	warn_type_hash(g, e, other);
 	warn_risk(g, e, other, WARNED_KEY, apus_ctl_key_difference(&e->guid, &other->guid));
 	warn_risk(g, e, other, WARNED_DIALECT,
 		  apus_wire_dialect_risk(e->own->local.type, dialect,

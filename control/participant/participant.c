@@ -389,6 +389,7 @@ static struct apus_ctl_graph_config graph_config(struct apus_participant *p)
 		.may_match = p->security ? apus_ctl_security_may_match : NULL,
 		.await_proof = true,
 		.types = {.strict = p->config.type_matching == APUS_CTL_TYPES_STRICT,
+			  .is_lenient = p->config.type_matching == APUS_CTL_TYPES_LENIENT,
 			  .assignable = apus_ctl_domain_assignable,
 			  .user = p,
 			  .explain = apus_ctl_domain_explain_types,

@@ -64,10 +64,12 @@ def wstring():
 
 @case("migration/unknown-layout")
 def unknown_layout():
-    """A narrow enum, and a recording without a type, get a warning."""
+    """A narrow enum matches only if the setting allows it. A recording without a type gets a warning."""
     with World() as world:
         peer(world, "note-fastdds", "pub")
-        reader = sub(world, "Notes", "@bit_bound(8) enum Kind { A }; @appendable struct Note { Kind kind; };")
+        text = "@bit_bound(8) enum Kind { A }; @appendable struct Note { Kind kind; };"
+        sub(world, "Notes", text).wait_error("incompatible type Note: Fast DDS-Gen ignores @bit_bound")
+        reader = sub(world, "Notes", text, "--set", "type_matching=lenient")
         world.apus("record", "-o", os.path.join(world.directory, "a.mcap")).wait_error("may be misread later")
         reader.wait_error("may be misread or lost: the type has an enum with @bit_bound")
 

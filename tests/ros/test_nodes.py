@@ -137,13 +137,15 @@ def test_a_subscription_takes_the_options_of_any_reader(rig):
     program(rig, "robot", "watch").wait()
 
 
-def test_another_definition_gets_a_warning(rig):
+def test_another_definition_does_not_match(rig):
     (rig.dir / "std_msgs/msg").mkdir(parents=True)
     (rig.dir / "std_msgs/msg/String.msg").write_text("string text")
     pub = apus(rig, "pub", "/a", *STRING, "--qos", "durability=transient_local", "--linger", 60, "{}")
     assert "hash" not in apus(rig, "sub", "/a", *ONE).wait().err
-    assert "definitions of std_msgs/msg/String" in apus(rig, "sub", "/a", *ONE, "--msg-path", ".").wait().err
-    pub.says("type hashes differ")
+    apus(rig, "sub", "/a", *ONE, "--msg-path", ".").says("does not match writer")
+    pub.says("type hashes differ; use the same interface files on both sides, or override with the reader's QoS")
+    apus(rig, "sub", "/a", *ONE, "--msg-path", ".", "--qos", "durability=transient_local,reliability=reliable,"
+         "ignore_member_names=on").wait()
     assert "type hash differs" in apus(rig, "record", "-o", "a.mcap", "--count", 1, "--msg-path", ".").wait().err
 
 
@@ -155,11 +157,11 @@ def test_the_recorder_announces_the_hash_and_writes_schemas(rig):
     recorder = apus(rig, "record", "-o", "a.mcap", "--msg-path", ".")
     apus(rig, "pub", "/go", "--msg-path", ".", "--type", "p/action/Go_FeedbackMessage",
          '{"feedback":{"words":["é"]}}').wait()
-    # Only a reader that announces a hash can differ from this publisher.
+    # The recorder also takes a publisher of another definition.
     (rig.dir / "other/p/action").mkdir(parents=True)
     (rig.dir / "other/p/action/Go.action").write_text("---\n---")
     apus(rig, "pub", "/go", "--msg-path", "other", "--msg-path", ".", "--type",
-         "p/action/Go_FeedbackMessage").says("type hashes differ")
+         "p/action/Go_FeedbackMessage", "{}").wait()
     recorder.stop()
     feedback = rig.samples("a.mcap")[0]["data"]["feedback"]
     equal((feedback["words"], feedback["all"]["default"]), (["é"], -3))

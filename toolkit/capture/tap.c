@@ -557,6 +557,8 @@ static void subscribe(struct tap *t, const struct source *s)
 		o.filter_parameters = t->options->parameters->items;
 		o.filter_parameter_count = t->options->parameters->count;
 	}
+	/* One reader serves the publishers of all definitions, and each source keeps its own hash. */
+	qos.consistency.ignore_member_names = *s->ros_hash != '\0';
 	if (*s->ros_hash || ros_owns_topic(o.topic))
 		data.user_data = ros_user_data(s->ros_hash, ros_data);
 	rc = apus_raw_reader_new(t->participant, &o,

@@ -434,6 +434,11 @@ enum apus_wire_dialect apus_wire_sample_dialect(const struct apus_type *type,
 									  : peer;
 }
 
+bool apus_wire_has_narrow_enum(const struct apus_type *type)
+{
+	return features_of(type, false) & NARROW_ENUMS;
+}
+
 const char *apus_wire_dialect_risk(const struct apus_type *type, enum apus_wire_dialect peer,
 				   enum apus_wire_wchar wchar)
 {

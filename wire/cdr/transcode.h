@@ -41,6 +41,9 @@ enum apus_wire_dialect apus_wire_sample_dialect(const struct apus_type *type,
 						enum apus_wire_dialect peer, int representation,
 						enum apus_wire_wchar wchar);
 
+/** True if a type has an enum of fewer than four bytes, which Fast DDS-Gen makes wider. */
+bool apus_wire_has_narrow_enum(const struct apus_type *type);
+
 /** Why a peer's layout of the type is not certain, with the remedy; else NULL. */
 const char *apus_wire_dialect_risk(const struct apus_type *type, enum apus_wire_dialect peer,
 				   enum apus_wire_wchar wchar);

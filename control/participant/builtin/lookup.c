@@ -181,7 +181,7 @@ static int mismatch(struct apus_participant *p, const struct apus_ctl_endpoint *
 		.user = p,
 	};
 	int policy = apus_ctl_graph_pair_mismatch(p->graph, writer, reader, &rule);
-	const char *keys = apus_ctl_graph_key_mismatch(p->graph, &writer->guid, &reader->guid);
+	const char *conflict = apus_ctl_graph_type_conflict(p->graph, writer, reader);
 
 	if (policy == APUS_POLICY_TYPE_CONSISTENCY)
 		snprintf(why, why_bytes, "the reader wants types validated; one is not announced");
@@ -189,8 +189,8 @@ static int mismatch(struct apus_participant *p, const struct apus_ctl_endpoint *
 		return policy;
 	if (strcmp(apus_wire_record_text(w, w->type), apus_wire_record_text(r, r->type)) != 0)
 		snprintf(why, why_bytes, "the type names differ");
-	else if (keys)
-		snprintf(why, why_bytes, "%s", keys);
+	else if (conflict)
+		snprintf(why, why_bytes, "%s", conflict);
 	else if (!w->types.minimal.kind || !r->types.minimal.kind)
 		snprintf(why, why_bytes, "one type is not announced, and type_matching is strict");
 	else if (r->qos.consistency.kind == APUS_DISALLOW_TYPE_COERCION)

@@ -314,7 +314,7 @@ int apus_ctl_domain_assignable(void *user, const struct apus_wire_endpoint_recor
 	struct apus_ctl_type_verdict *v = &p->builtin->type_verdicts[at];
 	uint64_t version = apus_ctl_types_version(p->builtin->types);
 
-	if (p->config.type_matching == APUS_CTL_TYPES_NAMES &&
+	if (p->config.type_matching != APUS_CTL_TYPES_STRICT &&
 	    !reader->qos.consistency.force_type_validation &&
 	    (matches_by_name(p, writer) || matches_by_name(p, reader)))
 		return APUS_POLICY_NONE;
