@@ -57,42 +57,56 @@ bool apus_ctl_type_is_extensible(const struct apus_type *type)
 	return inspect(type, false) & EXTENSIBLE;
 }
 
-static bool has_int8(const struct apus_wire_type_ref *ref)
+static uint8_t leaf_kind(const struct apus_wire_type_ref *ref)
 {
 	while (ref && ref->element)
 		ref = ref->element;
-	return ref && (ref->kind == APUS_TK_INT8 || ref->kind == APUS_TK_UINT8);
+	return ref ? ref->kind : APUS_TK_NONE;
 }
 
-static bool is_new(const struct apus_wire_type_object *o)
-{
-	const uint16_t key_flags = APUS_MEMBER_KEY | APUS_MEMBER_MUST_UNDERSTAND;
-
-	if (has_int8(o->inner) ||
-	    (o->kind == APUS_TK_UNION && o->member_count && o->members[0].id == 1))
-		return true;
-	for (uint32_t i = 0; i < o->member_count; i++) {
-		const struct apus_wire_type_member *m = &o->members[i];
-
-		if (has_int8(m->type) || (m->flags & key_flags) == APUS_MEMBER_KEY ||
-		    (o->kind == APUS_TK_ENUM && (m->flags & APUS_MEMBER_DEFAULT)))
-			return true;
-	}
-	return false;
-}
-
+/* What the objects of a type have that those of idlc 0.10 never have. */
 struct search {
 	const struct apus_ctl_types *types;
-	bool found_new;
+	bool is_standard;
+	bool is_wide; /* a wstring or wchar, which the back-end also adds to old objects */
 };
+
+static void look_at_ref(struct search *s, const struct apus_wire_type_ref *ref)
+{
+	const uint8_t kind = leaf_kind(ref);
+
+	s->is_standard |= kind == APUS_TK_INT8 || kind == APUS_TK_UINT8;
+	s->is_wide |= kind == APUS_TK_STRING16 || kind == APUS_TK_CHAR16;
+}
 
 static bool look_at(void *user, const struct apus_wire_type_hash *hash)
 {
+	const uint16_t key_flags = APUS_MEMBER_KEY | APUS_MEMBER_MUST_UNDERSTAND;
 	struct search *s = user;
 	const struct apus_wire_type_object *o = apus_ctl_types_get(s->types, hash);
 
-	s->found_new = s->found_new || (o && is_new(o));
-	return !s->found_new;
+	if (!o)
+		return true;
+	look_at_ref(s, o->inner);
+	s->is_standard |= o->kind == APUS_TK_UNION && o->member_count && o->members[0].id == 1;
+	for (uint32_t i = 0; i < o->member_count; i++) {
+		const struct apus_wire_type_member *m = &o->members[i];
+
+		look_at_ref(s, m->type);
+		s->is_standard |= (m->flags & key_flags) == APUS_MEMBER_KEY ||
+				  (o->kind == APUS_TK_ENUM && (m->flags & APUS_MEMBER_DEFAULT));
+	}
+	return !s->is_standard;
+}
+
+static struct search search_objects(struct apus_ctl_types *types,
+				    const struct apus_wire_type_hash *hash)
+{
+	struct search search = {.types = types};
+
+	if (look_at(&search, hash))
+		apus_ctl_types_dependencies(types, hash, 1, look_at, &search);
+	return search;
 }
 
 uint8_t apus_ctl_type_traits(struct apus_ctl_types *types, const struct apus_type *type)
@@ -103,7 +117,7 @@ uint8_t apus_ctl_type_traits(struct apus_ctl_types *types, const struct apus_typ
 	const struct apus_wire_type_object *root;
 	struct apus_wire_type_information information;
 	const struct apus_wire_type_hash *hash;
-	struct search search = {.types = types};
+	struct search search;
 	struct apus_wire_value value;
 
 	if (type->type_information_bytes == 0)
@@ -115,9 +129,13 @@ uint8_t apus_ctl_type_traits(struct apus_ctl_types *types, const struct apus_typ
 	/* A descriptor does not show its base. */
 	if (root && root->inner && type->extensibility == APUS_APPENDABLE)
 		traits |= APUS_TRAIT_NESTED_APPENDABLE;
-	if (look_at(&search, hash))
-		apus_ctl_types_dependencies(types, hash, 1, look_at, &search);
-	if ((found & UNION) || ((found & UNASSIGNABLE) && !search.found_new))
+	search = search_objects(types, hash);
+	if (search.is_standard || search.is_wide)
+		traits |= APUS_TRAIT_NEW_OBJECTS;
+	/* The back-end corrects an int8 in the complete objects alone, and peers match by the minimal ones. */
+	if (search.is_standard && apus_ctl_types_get(types, &information.minimal))
+		search = search_objects(types, &information.minimal);
+	if ((found & UNION) || ((found & UNASSIGNABLE) && !search.is_standard))
 		traits |= APUS_TRAIT_OLD_OBJECTS;
-	return traits | (search.found_new ? APUS_TRAIT_NEW_OBJECTS : 0);
+	return traits;
 }

@@ -444,7 +444,7 @@ static const struct apus_type *build_union(struct build *b, const struct apus_wi
 
 /* ---- by name ------------------------------------------------------------------------------------ */
 
-/* The commands describe a wchar as this alias (IDL_WCHAR_UNIT). */
+/* Files up to 0.7 describe a wchar as this alias (IDL_WCHAR_UNIT). */
 static const struct apus_type wchar_unit = {.name = "apus_wchar_unit",
 					    .kind = APUS_KIND_UINT16,
 					    .bit_bound = APUS_WSTRING_BITS,
@@ -497,7 +497,7 @@ static const struct apus_type *build_hash(struct build *b, const struct apus_wir
 	return n->type;
 }
 
-/* The commands describe a wstring as a sequence of this alias (IDL_WSTRING_UNIT). */
+/* Files up to 0.7 describe a wstring as a sequence of this alias (IDL_WSTRING_UNIT). */
 static const char wstring_unit[] = "apus_wstring_unit";
 
 static bool is_wstring_unit(const struct build *b, const struct apus_wire_type_ref *ref)

@@ -45,7 +45,6 @@ REFUSED = {
     "key_optional": ("@final struct T {\n  @key @optional long k;\n};", 2, r"k"),
     "key_strings": ("@final struct T {\n  @key string names[2];\n};", 2, r"names: type of a key member not supported"),
     "default_string": ("@final struct T {\n  @default(\"long\") string<3> name;\n};", 2, r"@default does not fit the string"),
-    "default_list": ("@final struct T {\n  @default(1) sequence<long> name;\n};", 2, r"@default"),
     "default_enum": ("enum E { P, Q };\n@final struct T {\n  @default(7) E e;\n};", 3, r"@default"),
     "default_range": ("@final struct T {\n  @default(70000) short s;\n};", 2, r""),
     "bit_bound_enum": ("@bit_bound(40) enum E { P, Q };\n@final struct T { E e; };", 1, r""),

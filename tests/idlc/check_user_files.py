@@ -103,6 +103,12 @@ class UserFiles(unittest.TestCase):
                 self.quietly(IDLC, "-l", PLUGIN, "-x", "final", "s.idl")
                 self.compiles("s.c")
 
+    def test_a_default_on_a_collection_is_ignored(self):
+        self.write("s.idl", "typedef long A[2]; @final struct S { @default(5) long a[2]; @default(1) A b;\n"
+                            "@default(1) sequence<long> x; };")
+        done = self.run_here(APUS, "filter", "a[1] = 0 AND x.length = 0", "--idl", "s.idl", stdin="{}")
+        self.assertEqual((done.stdout, done.stderr.count("is not applied")), ("true\n", 3))
+
     def test_tree_of_includes(self):
         for name, text in TREE.items():
             self.write("in/" + name, text)

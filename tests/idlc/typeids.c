@@ -218,6 +218,16 @@ static bool note(const struct apus_endpoint_info *e, void *user)
 	return true;
 }
 
+static bool has_int8(const struct apus_type *type)
+{
+	bool has = type->kind == APUS_KIND_INT8 || (type->element && has_int8(type->element));
+
+	for (uint32_t i = 0; i < type->member_count; i++)
+		has |= has_int8(type->members[i].type);
+	return has;
+}
+
+/* The complete objects of Apus do not call an int8 a char. */
 static void compare_hashes(void)
 {
 	static const char *const what[2] = {"minimal hashes differ", "complete hashes differ"};
@@ -225,7 +235,7 @@ static void compare_hashes(void)
 	memset(announced, 0, sizeof(announced));
 	apus_visit_endpoints(apus, note, NULL);
 	for (size_t i = 0; i < SHAPE_COUNT; i++)
-		for (int k = 0; k < 2; k++)
+		for (int k = 0; k < 2 - has_int8(shapes[i].type); k++)
 			expect(announced[i].has[0][k] && announced[i].has[1][k] &&
 				       memcmp(announced[i].hash[0][k], announced[i].hash[1][k],
 					      APUS_TYPE_HASH_BYTES) == 0,

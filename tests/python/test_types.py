@@ -130,6 +130,27 @@ def test_idl_of_another_vendor_loads_with_its_options():
     assert (module.B.Y, module.BOTH, value.b, value.m) == (-1, 3, module.B.X, 3)
 
 
+@pytest.mark.parametrize("text", [
+    "module a { struct T { long x; }; }; module b { struct T { long x; }; }; struct a_T { long y; };",
+    "struct list { long x; }; const long list_ = 1;", "struct T { long from; long from_; };",
+    "union U switch (long) { case 1: long discriminator; };"])
+def test_names_that_clash_in_python_are_refused(text):
+    Path("t.idl").write_text(text)
+    with pytest.raises(apus.InvalidError, match="would have the same name"):
+        apus.load_idl("t.idl")
+
+
+def test_int8_stays_a_number_in_any_type(pair, start):
+    Path("t.idl").write_text("""typedef int8 Row[2]; @nested struct Base { int8 a; char c; };
+        @nested union U switch (int8) { case -1: sequence<int8> s; }; struct T : Base { Row grid[1][1]; U u; };""")
+    text = '{"a":-2,"c":"x","grid":[-3,4],"u":{"_d":-1,"s":[-5]}}'
+    start("apus", "pub", "T", "--idl", "t.idl", "--qos", "durability=transient_local", "--linger", "60", text)
+    value, = take(pair[1].reader("T", durability="transient_local", filter="a < 0", **ALL), 1)
+    assert (value.a, value.c, value.grid.tolist(), value.u.s.tolist()) == (-2, "x", [[[-3, 4]]], [-5])
+    learnt = _native.build_type(*apus.load_idl("t.idl").T.__apus_type__.identity, _load.import_type).cls
+    assert apus.deserialize(learnt, apus.serialize(value)) == value
+
+
 def test_a_missing_or_failing_compiler_says_why(monkeypatch):
     Path("t.idl").write_text("struct T {\n long; };")
     with pytest.raises(ValueError, match="t.idl:2"):

@@ -93,6 +93,32 @@ def test_a_filter_looks_into_and_behind_a_mutable_union(desk, representation):
     assert reader.take() == passing
 
 
+def test_idl_describes_wide_text_as_a_dataclass_does():
+    @apus.struct
+    class Note:
+        id: Annotated[apus.wchar, apus.Key]
+        short: Annotated[apus.wstring, apus.Bound(3)]
+        long: Annotated[apus.wstring, apus.Bound(300)]
+        lines: list[apus.wstring]
+
+    Path("note.idl").write_text("struct Note { @key wchar id; wstring<3> _short; wstring<300> _long; "
+                                "sequence<wstring> lines; };")
+    assert apus.load_idl("note.idl").Note.__apus_type__.identity[1] == Note.__apus_type__.identity[1]
+
+
+@pytest.mark.parametrize("wide", ["wstring", "wchar"])
+def test_versions_with_wide_text_are_compared(desk, wide):
+    def version(members):
+        Path("order.idl").write_text(f"typedef {wide} W; @appendable struct Order {{ {members} W note; }};")
+        return apus.load_idl("order.idl").Order
+
+    old, swapped = version("long price; long quantity;"), version("long quantity; long price;")
+    writer = desk.writer("T", swapped)
+    refused, overridden = desk.reader("T", old), desk.reader("T", old, ignore_member_names=True)
+    writer.wait_matched(1, PATIENCE)
+    assert "name" in str(refused.mismatches()) and not overridden.mismatches()
+
+
 def test_a_wchar_is_a_character_and_a_number_in_arrays(desk, idl):
     assert idl.Letters() == idl.Letters("€", ["\0", "\0"])
     with pytest.raises((TypeError, ValueError), match="id.*U\\+FFFF"):

@@ -129,10 +129,12 @@ static void load_ros_type(struct catalog *c, struct catalog_entry *e, const char
 	if (rc != 0 && (schema || rc != APUS_ENOENT || c->msg_directories.count))
 		complain("warning: the %s of %s cannot be used: %s", schema ? "schema" : "files",
 			 shown(name), shown(apus_ros_error()));
-	if (rc == 0 && !schema && ros_hash_differs(e->type, hash))
+	if (rc == 0 && !schema && ros_hash_differs(e->type, hash)) {
+		e->type = NULL;
 		complain(
-			"warning: the recorded type hash of %s differs from that of the local files, so values may be wrong; pass the right files with --msg-path",
+			"warning: the recorded type hash of %s differs from that of the local files, so its samples are not decoded; pass the right files with --msg-path",
 			shown(name));
+	}
 }
 
 const struct apus_type *catalog_from_ros(struct catalog *c, const char *name, const char *schema,
@@ -171,7 +173,6 @@ static bool compile_to(int out, const struct catalog *c, const char *path, const
 	char error[256];
 	const struct apus_type *t;
 
-	input.describes_wstrings = true;
 	t = idl_load(&input, name, true, error, sizeof(error));
 	return t && write(out, &t->type_information_bytes, 4) == 4 &&
 	       write(out, t->type_information, t->type_information_bytes) >= 0 &&

@@ -9,6 +9,7 @@
  */
 #include "toolkit/idl/identity.h"
 
+#include "toolkit/idl/amend.h"
 #include "toolkit/idl/locate.h"
 #include "toolkit/idl/names.h"
 #include "toolkit/idl/source/idlc.h"
@@ -92,7 +93,7 @@ static bool set_identity(const char *text, struct idl_type_node *node)
 	node->type.type_information_bytes = information_bytes;
 	node->type.type_mapping = mapping;
 	node->type.type_mapping_bytes = mapping_bytes;
-	return true;
+	return idl_amend_identity(&node->type);
 }
 
 void idl_load_identity(struct idl_outline *outline, const char *extensibility,
@@ -100,7 +101,7 @@ void idl_load_identity(struct idl_outline *outline, const char *extensibility,
 {
 	const char *why = "idlc makes none for it", *directory, *text = NULL;
 
-	if (!idl_has_identity(node))
+	if (!node->topic)
 		return;
 	directory = idl_scratch_create();
 	if (directory) {

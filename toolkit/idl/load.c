@@ -70,8 +70,6 @@ const struct apus_type *idl_load(const struct idl_input *input, const char *name
 		return NULL;
 	}
 	node = find(name, error, error_bytes);
-	if (node && input->describes_wstrings)
-		node->wide = false;
 	if (node && announce)
 		idl_load_identity(&unit.outline, input->extensibility, node);
 	return node ? &node->type : NULL;

@@ -3,6 +3,7 @@
 #include "toolkit/idl/names.h"
 #include <search.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,6 +63,11 @@ static void keep_key(void *key)
 void idl_forget_tree(void *tree)
 {
 	tdestroy(tree, keep_key);
+}
+
+int idl_compare_addresses(const void *a, const void *b)
+{
+	return ((uintptr_t)a > (uintptr_t)b) - ((uintptr_t)a < (uintptr_t)b);
 }
 
 static int compare(const void *a, const void *b)

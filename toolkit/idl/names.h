@@ -18,6 +18,9 @@ void idl_free_all(void);
 /** Frees a tree of tsearch() whose keys are kept until idl_free_all(). */
 void idl_forget_tree(void *tree);
 
+/** Orders such a tree by the addresses of its keys. */
+int idl_compare_addresses(const void *a, const void *b);
+
 /** C identifier of a member: its own name, with "_" behind where C or C++ reserve that. */
 const char *idl_c_identifier(const char *name);
 

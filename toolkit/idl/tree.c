@@ -3,13 +3,9 @@
 #include "toolkit/idl/names.h"
 #include "toolkit/idl/types.h"
 
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
-
-struct idl_shared_label {
-	const void *node;
-	struct idl_shared_label *next;
-};
 
 char *idl_scoped_text(const void *node, const char *separator)
 {
@@ -37,11 +33,8 @@ bool idl_in_main_file(const struct idl_types *types, const void *node)
 
 bool idl_is_shared_label(const struct idl_types *types, const void *label)
 {
-	const struct idl_shared_label *shared = types->shared_labels;
-
-	while (shared && shared->node != label)
-		shared = shared->next;
-	return shared || types->qualifies_labels;
+	return types->qualifies_labels ||
+	       tfind(label, &types->shared_labels, idl_compare_addresses);
 }
 
 const char *idl_c_label(const struct idl_types *types, const void *label)
@@ -66,12 +59,8 @@ static void restore_label(struct idl_types *types, void *node)
 	if (value && idl_is_enumerator(node))
 		((idl_enumerator_t *)node)->value.value =
 			(int32_t)strtoul(value + strlen(IDL_MARK_VALUE), NULL, 10);
-	if (strstr(idl_identifier(node), IDL_MARK_TAKEN)) {
-		struct idl_shared_label *shared = idl_zalloc(sizeof(*shared));
-
-		*shared = (struct idl_shared_label){node, types->shared_labels};
-		types->shared_labels = shared;
-	}
+	if (strstr(idl_identifier(node), IDL_MARK_TAKEN))
+		tsearch(node, &types->shared_labels, idl_compare_addresses);
 }
 
 static void restore_keys(idl_struct_t *node)

@@ -8,6 +8,7 @@
 #include "toolkit/idl/refuse.h"
 #include "toolkit/idl/source/outline.h"
 #include <math.h>
+#include <search.h>
 #include <string.h>
 
 /* apus_type_check() allows 16 levels below the topic type. */
@@ -29,19 +30,25 @@ static struct idl_type_node *append(struct idl_types *t, struct idl_type_node *n
 	return n;
 }
 
+static int compare_nodes(const void *a, const void *b)
+{
+	return idl_compare_addresses(((const struct idl_type_node *)a)->node,
+				     ((const struct idl_type_node *)b)->node);
+}
+
 static void remember(struct idl_types *t, struct idl_type_node *n)
 {
 	n->next_declared = t->declared;
 	t->declared = n;
+	tsearch(n, &t->by_node, compare_nodes);
 }
 
 static struct idl_type_node *recall(const struct idl_types *t, const void *node)
 {
-	struct idl_type_node *n;
+	struct idl_type_node **found =
+		tfind(&(struct idl_type_node){.node = node}, &t->by_node, compare_nodes);
 
-	for (n = t->declared; n && n->node != node; n = n->next_declared)
-		;
-	return n;
+	return found ? *found : NULL;
 }
 
 /* A type without a name of its own: it gets a number. */
@@ -59,14 +66,15 @@ static struct idl_type_node *predefined(struct idl_types *t, const struct apus_t
 {
 	struct idl_type_node *n;
 
-	for (n = t->first; n; n = n->next)
-		if (n->predefined && n->type.kind == type->kind &&
-		    n->type.bit_bound == type->bit_bound)
+	for (n = t->predefined; n; n = n->next_declared)
+		if (n->type.kind == type->kind && n->type.bit_bound == type->bit_bound)
 			return n;
 	n = idl_zalloc(sizeof(*n));
 	n->type = *type;
 	n->symbol = symbol;
 	n->predefined = true;
+	n->next_declared = t->predefined;
+	t->predefined = n;
 	return append(t, n);
 }
 
@@ -113,15 +121,6 @@ static struct idl_type_node *build_string(struct idl_types *t, const void *spec,
 	return append(t, n);
 }
 
-static struct idl_type_node *build_wchar(struct idl_types *t)
-{
-	struct idl_type_node *n = predefined(t, &apus_type_wchar, "apus_type_wchar");
-
-	/* Text from identity.c declares the unit itself, and asks for type information. */
-	n->wide = !idl_outline_find(t->outline, NULL, IDL_WCHAR_UNIT);
-	return n;
-}
-
 static bool is_wstring(const void *sequence)
 {
 	const void *element = idl_type_spec(sequence);
@@ -160,14 +159,11 @@ static struct idl_type_node *build_sequence(struct idl_types *t, const void *spe
 	n->type.align_bytes = _Alignof(struct apus_sequence);
 	n->depth = element->depth + 1;
 	n->weight = element->weight;
-	n->wide = element->wide;
 	if (is_wstring(spec)) {
 		if (n->type.bound > INT32_MAX / 2) {
 			idl_refuse(t, where, "bound of a string not supported");
 			return NULL;
 		}
-		/* Text from identity.c declares the unit itself, and asks for type information. */
-		n->wide = !idl_outline_find(t->outline, NULL, IDL_WSTRING_UNIT);
 		n->type.bit_bound = APUS_WSTRING_BITS;
 		n->type.bound *= 2;
 	}
@@ -206,7 +202,6 @@ static struct idl_type_node *build_array(struct idl_types *t, const idl_declarat
 	if (!may_repeat(t, element, declarator))
 		return NULL;
 	n = add_anonymous(t, APUS_KIND_ARRAY);
-	n->wide = element->wide;
 	IDL_FOREACH(literal, declarator->const_expr)
 	{
 		if (n->dim_count == IDL_DIMENSIONS_MAX) {
@@ -440,9 +435,10 @@ static bool build_member(struct idl_types *t, const idl_member_t *member,
 		idl_refuse(t, declarator, "type of a key member not supported");
 		return false;
 	}
-	if (has_default && apus_type_is_wstring(out->type))
+	if (has_default &&
+	    (out->type->kind == APUS_KIND_ARRAY || out->type->kind == APUS_KIND_SEQUENCE))
 		idl_warning(t->pstate, IDL_WARN_GENERIC, idl_location(declarator),
-			    "@default of a wstring is not applied");
+			    "@default of an array, a sequence or a wstring is not applied");
 	else if (has_default && !out->optional)
 		out->default_value = default_image(t, out->type, &field->default_value, declarator);
 	return !t->problem;
@@ -454,7 +450,6 @@ static bool count_weight(struct idl_types *t, struct idl_type_node *n,
 {
 	if (n->depth <= member->depth)
 		n->depth = member->depth + 1;
-	n->wide |= member->wide;
 	n->weight += 1 + member->weight;
 	if (n->weight <= WEIGHT_MAX)
 		return true;
@@ -688,7 +683,6 @@ static struct idl_type_node *build_union(struct idl_types *t, const idl_union_t 
 	n->type.element = &discriminator->type;
 	n->type.members = members;
 	n->depth = 1;
-	n->wide = discriminator->wide;
 	IDL_FOREACH(c, node->cases)
 	{
 		if (!build_case(t, c, n, &members[n->type.member_count]))
@@ -742,7 +736,7 @@ static struct idl_type_node *build_declared(struct idl_types *t, const void *nod
 static struct idl_type_node *build_spec(struct idl_types *t, const void *spec, const void *where)
 {
 	if (idl_is_declarator(spec) && strcmp(idl_identifier(spec), IDL_WCHAR_UNIT) == 0)
-		return build_wchar(t);
+		return predefined(t, &apus_type_wchar, "apus_type_wchar");
 	if (idl_is_declarator(spec)) /* the name a typedef gives */
 		return build_array(t, spec, build_spec(t, idl_type_spec(spec), where));
 	if (idl_is_struct(spec) || idl_is_union(spec) || idl_is_enum(spec) || idl_is_bitmask(spec))
@@ -777,6 +771,12 @@ void idl_types_build(struct idl_types *types, const idl_pstate_t *pstate,
 	build_definitions(types, pstate->root);
 }
 
+void idl_types_fini(struct idl_types *types)
+{
+	idl_forget_tree(types->by_node);
+	idl_forget_tree(types->shared_labels);
+}
+
 const struct apus_type *idl_types_of_spec(struct idl_types *types, const void *spec)
 {
 	const struct idl_type_node *n = build_spec(types, spec, spec);
@@ -787,8 +787,7 @@ const struct apus_type *idl_types_of_spec(struct idl_types *types, const void *s
 
 const struct idl_type_node *idl_types_of_node(const struct idl_types *types, const void *node)
 {
-	for (const struct idl_type_node *n = types->first; n; n = n->next)
-		if (n->node == node)
-			return n;
-	return NULL;
+	const struct idl_type_node *n = recall(types, node);
+
+	return n && !n->problem ? n : NULL;
 }

@@ -31,7 +31,6 @@ struct idl_type_node {
 	bool foreign;        /* declared in an included file */
 	bool predefined;     /* one of libapus's own descriptors */
 	bool topic;          /* not @nested: carries type information */
-	bool wide;           /* it holds a wstring or wchar */
 	const char *problem; /* why it has no descriptor; such a type is in `declared` only */
 	bool used;           /* for the printer: something printed refers to it */
 	struct idl_type_node *next;          /* all types, each behind those it uses */
@@ -42,10 +41,11 @@ struct idl_type_node {
 struct idl_types {
 	const idl_pstate_t *pstate;
 	const struct idl_outline *outline;
-	struct idl_shared_label *shared_labels;
+	void *shared_labels;   /* a tree of their nodes */
 	bool qualifies_labels; /* treat every label as shared */
 	struct idl_type_node *first, *last;
-	struct idl_type_node *declared;
+	struct idl_type_node *declared, *predefined; /* by next_declared */
+	void *by_node;                               /* a tree of the declared types */
 	uint32_t anonymous_count;
 	const char *main_file;
 	const char *problem; /* the first one of the declaration being built */
@@ -57,15 +57,12 @@ static inline const struct idl_type_node *idl_type_of(const struct apus_type *ty
 	return (const struct idl_type_node *)(const void *)type;
 }
 
-/** True if a type carries type information. Front end 0.10 cannot describe a wstring or wchar. */
-static inline bool idl_has_identity(const struct idl_type_node *n)
-{
-	return n->topic && !n->wide;
-}
-
 /** Builds descriptors for everything that is declared, in included files too. */
 void idl_types_build(struct idl_types *types, const idl_pstate_t *pstate,
 		     const struct idl_outline *outline, const char *main_file);
+
+/** Call it before idl_free_all(). A struct that is all zero is allowed. */
+void idl_types_fini(struct idl_types *types);
 
 /** Builds the type that a typedef or constant names; NULL if Apus does not support it. */
 const struct apus_type *idl_types_of_spec(struct idl_types *types, const void *spec);

@@ -128,6 +128,7 @@ bool idl_unit_compile(struct idl_unit *unit, const struct idl_input *input,
 void idl_unit_fini(struct idl_unit *unit)
 {
 	idl_outline_fini(&unit->outline);
+	idl_types_fini(&unit->types);
 	if (unit->pstate)
 		idl_delete_pstate(unit->pstate);
 	idl_free_all();

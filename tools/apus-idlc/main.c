@@ -278,7 +278,8 @@ static void print_ros_python(FILE *out, const struct apus_ros_types *types)
 		     c < d->constants + d->constant_count; c++)
 			items[count++] = (struct python_item){c->name, c->type, c->value, true};
 	}
-	print_python(out, items, count);
+	if (!print_python(out, items, count))
+		exit(1);
 	free(items);
 }
 

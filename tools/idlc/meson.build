@@ -13,7 +13,7 @@ if not have_idl
   subdir_done()
 endif
 idlc_plugin = shared_module('cycloneddsidlapus', 'plugin.c', 'clashes.c', 'command.c', 'cpp_header.c', 'print_header.c',
-  'print_source.c', 'python_module.c', idl_types_sources, link_with: idl_codec_lib, c_args: idl_path_args,
+  'print_source.c', 'python_module.c', idl_types_sources, link_with: [idl_codec_lib, idl_amend_lib], c_args: idl_path_args,
   include_directories: root, implicit_include_directories: false,
   override_options: ['b_sanitize=none'], dependencies: [idl_front, dependency('dl')], install: true,
   install_rpath: idl_rpath, link_args: '-Wl,-soname,libcycloneddsidlapus.so')

@@ -7,6 +7,7 @@
  * If that leaves the file without a topic type, nothing is written, unless the file declares none and
  * so exists to be included.
  */
+#include "toolkit/idl/amend.h"
 #include "tools/idlc/clashes.h"
 #include "tools/idlc/command.h"
 #include "toolkit/idl/names.h"
@@ -158,14 +159,41 @@ static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *co
 		return false;
 	}
 	if (wants_python)
-		return finish(out, source, idl_print_python(out, &unit->types, config));
-	if (!finish(out, source, idl_print_source(out, &unit->types, base_name(header), config)))
+		return finish(out, source, idl_print_python(out, &unit->types));
+	idl_print_source(out, &unit->types, base_name(header));
+	if (!finish(out, source, true))
 		return false;
 	if (write_header(unit, header, false) &&
 	    (!wants_cpp || write_header(unit, idl_printf("%spp", header), true)))
 		return true;
 	unlink(source);
 	return false;
+}
+
+/* Gives the topic types that are printed their type information, from the front end's generator. */
+static bool add_identities(struct idl_types *types, const idlc_generator_config_t *config)
+{
+	if (!config->generate_type_info || !config->generate_typeinfo_typemap)
+		return true;
+	for (struct idl_type_node *n = types->first; n; n = n->next) {
+		idl_typeinfo_typemap_t made = {0};
+
+		if (!n->topic || (n->foreign && !wants_python))
+			continue;
+		if (config->generate_typeinfo_typemap(types->pstate, n->node, &made) !=
+		    IDL_RETCODE_OK)
+			return false;
+		n->type.type_information = made.typeinfo;
+		n->type.type_information_bytes = (uint32_t)made.typeinfo_size;
+		n->type.type_mapping = made.typemap;
+		n->type.type_mapping_bytes = (uint32_t)made.typemap_size;
+		if (!idl_amend_identity(&n->type)) {
+			fprintf(stderr, "cannot read idlc's type information of %s\n",
+				n->type.name);
+			return false;
+		}
+	}
+	return true;
 }
 
 static bool translate(struct idl_unit *unit, const idlc_generator_config_t *config)
@@ -178,7 +206,7 @@ static bool translate(struct idl_unit *unit, const idlc_generator_config_t *conf
 		fprintf(stderr, "%s\n", unit->types.problem);
 		return false;
 	}
-	return write_files(unit, config);
+	return add_identities(&unit->types, config) && write_files(unit, config);
 }
 
 const idlc_option_t **generator_options(void)

@@ -19,15 +19,11 @@ void idl_print_cpp(FILE *out, struct idl_types *types, const struct idl_include 
 /** Writes the #include of the header that is generated from the IDL file `path`. */
 void idl_print_include(FILE *out, const char *path, const char *extension);
 
-/**
- * Writes the source file. header: name to include.
- * Returns false if the type information of some type cannot be had.
- */
-bool idl_print_source(FILE *out, struct idl_types *types, const char *header,
-		      const idlc_generator_config_t *config);
+/** Writes the source file. header: name to include. */
+void idl_print_source(FILE *out, struct idl_types *types, const char *header);
 
-/** Writes a Python module. Returns false as idl_print_source(). */
-bool idl_print_python(FILE *out, struct idl_types *types, const idlc_generator_config_t *config);
+/** Writes a Python module. Returns false after a message if names clash in Python. */
+bool idl_print_python(FILE *out, const struct idl_types *types);
 
 /** Writes text as a C string literal. */
 void idl_print_text(FILE *out, const char *text);

@@ -2,9 +2,12 @@
 /* See print_python.h. The module's own names begin with an underscore, which no name of IDL or ROS does. */
 #include "tools/idlc/print_python.h"
 
+#include "tools/idlc/codec/function.h"
+
 #include <apus/ros_types.h>
 #include <inttypes.h>
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define KEYWORDS                                                                                    \
@@ -12,9 +15,16 @@
 	"finally for from global if import in is lambda nonlocal not or pass raise return try while with yield "
 #define BUILT_INS " bool bytes float list str "
 
+struct name {
+	const char *scoped;
+	char *flat; /* in the module */
+};
+
 struct module {
 	FILE *out;
 	const struct python_item *items, *end;
+	struct name *names; /* in the order of compare_scoped() */
+	size_t name_count;
 };
 
 static const char *const primitives[] = {"",      "bool",   "octet",   "char",   "int8",
@@ -41,23 +51,100 @@ static const char *last_part(const char *name)
 	return strrchr(name, ':') ? strrchr(name, ':') + 1 : name;
 }
 
-/* An item has its own name if no other item has that too, and otherwise its scoped name with underscores. */
-static void print_name(const struct module *m, const char *scoped)
+static int compare_scoped(const void *a, const void *b)
 {
-	const char *name = last_part(scoped);
-	int length;
+	const char *x = ((const struct name *)a)->scoped, *y = ((const struct name *)b)->scoped;
+	const int order = strcmp(last_part(x), last_part(y));
 
-	for (const struct python_item *i = m->items; i < m->end; i++)
-		if (!i->is_in_class && strcmp(last_part(i->name), last_part(scoped)) == 0 &&
-		    strcmp(i->name, scoped) != 0)
-			name = scoped;
-	length = (int)strlen(name);
+	return order ? order : strcmp(x, y);
+}
+
+static int compare_flat(const void *a, const void *b)
+{
+	return strcmp(((const struct name *)a)->flat, ((const struct name *)b)->flat);
+}
+
+/* An item has its own name if no other item has that too, and otherwise its scoped name with underscores. */
+static char *flat_name(const char *scoped, bool is_shared)
+{
+	const char *name = is_shared ? scoped : last_part(scoped);
+	int length = (int)strlen(name);
+	char *flat = codec_allocated(calloc((size_t)length + 2, 1)), *at = flat;
+
 	if (strstr(scoped, "::dds_::") && name[length - 1] == '_')
 		length--;
 	for (int i = 0; i < length; i += 1 + (name[i] == ':'))
-		fputc(name[i] == ':' ? '_' : name[i], m->out);
+		*at++ = (char)(name[i] == ':' ? '_' : name[i]);
 	if (is_among(KEYWORDS BUILT_INS, name, length))
-		fputc('_', m->out);
+		*at = '_';
+	return flat;
+}
+
+static bool report_clash(const char *a, const char *b, const char *scope)
+{
+	fprintf(stderr, "%s and %s would have the same name in %s; rename one of them\n", a, b,
+		scope);
+	return false;
+}
+
+/* Returns false after a message if two items get one name. */
+static bool name_items(struct module *m)
+{
+	struct name *names = m->names;
+	bool is_distinct = true;
+
+	for (const struct python_item *item = m->items; item < m->end; item++)
+		if (!item->is_in_class)
+			names[m->name_count++].scoped = item->name;
+	qsort(names, m->name_count, sizeof(*names), compare_scoped);
+	for (size_t i = 0; i < m->name_count; i++) {
+		const char *last = last_part(names[i].scoped);
+
+		names[i].flat =
+			flat_name(names[i].scoped,
+				  (i > 0 && strcmp(last_part(names[i - 1].scoped), last) == 0) ||
+					  (i + 1 < m->name_count &&
+					   strcmp(last_part(names[i + 1].scoped), last) == 0));
+	}
+	qsort(names, m->name_count, sizeof(*names), compare_flat);
+	for (size_t i = 1; i < m->name_count; i++)
+		if (compare_flat(&names[i - 1], &names[i]) == 0)
+			is_distinct = report_clash(names[i - 1].scoped, names[i].scoped,
+						   "the Python module");
+	qsort(names, m->name_count, sizeof(*names), compare_scoped);
+	return is_distinct;
+}
+
+static const char *field_name(const struct apus_type *t, uint32_t idx)
+{
+	return t->label_count ? t->labels[idx].name : t->members[idx].name;
+}
+
+/* Returns false after a message if one attribute of a class would hide another. */
+static bool has_distinct_attributes(const struct apus_type *t)
+{
+	const uint32_t count = t->label_count + t->member_count;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const char *name = field_name(t, i);
+		const size_t length = strlen(name);
+
+		if (t->kind == APUS_KIND_UNION && strcmp(name, "discriminator") == 0)
+			return report_clash("the discriminator", "the case of that name", t->name);
+		for (uint32_t j = 0; is_among(KEYWORDS, name, (int)length) && j < count; j++)
+			if (strncmp(field_name(t, j), name, length) == 0 &&
+			    strcmp(field_name(t, j) + length, "_") == 0)
+				return report_clash(name, field_name(t, j), t->name);
+	}
+	return true;
+}
+
+static void print_name(const struct module *m, const char *scoped)
+{
+	const struct name *name = bsearch(&(struct name){.scoped = scoped}, m->names, m->name_count,
+					  sizeof(*m->names), compare_scoped);
+
+	fputs(name ? name->flat : scoped, m->out);
 }
 
 /* ---- values ---- */
@@ -308,20 +395,28 @@ static void print_constant(const struct module *m, const struct python_item *ite
 	fputc('\n', m->out);
 }
 
-void print_python(FILE *out, const struct python_item *items, size_t count)
+bool print_python(FILE *out, const struct python_item *items, size_t count)
 {
-	const struct module m = {out, items, items + count};
+	struct module m = {out, items, items + count,
+			   codec_allocated(calloc(count + 1, sizeof(*m.names)))};
+	bool is_distinct = name_items(&m);
 
 	fputs("# Generated by apus-idlc. Do not edit.\n# flake8: noqa\nfrom __future__ import annotations\n\n"
 	      "import enum as _enum\nfrom dataclasses import dataclass as _dataclass\n"
 	      "from typing import Annotated as _Annotated\n\n"
 	      "import apus as _apus\nimport numpy as _np\nfrom numpy.typing import NDArray as _NDArray\n",
 	      out);
-	for (const struct python_item *item = items; item < m.end; item++)
+	for (const struct python_item *item = items; item < m.end; item++) {
+		is_distinct &= item->value || has_distinct_attributes(item->type);
 		if (item->value)
 			print_constant(&m, item);
 		else if (item->type->kind >= APUS_KIND_STRUCT)
 			print_class(&m, item->type);
 		else
 			print_enum(&m, item->type);
+	}
+	for (size_t i = 0; i < m.name_count; i++)
+		free(m.names[i].flat);
+	free(m.names);
+	return is_distinct;
 }

@@ -14,7 +14,8 @@ struct python_item {
 	bool is_in_class;  /**< the constant belongs to the struct in front of it */
 };
 
-/** Prints a module in which each item follows those that it uses. */
-void print_python(FILE *out, const struct python_item *items, size_t count);
+/** Prints a module in which each item follows those that it uses. Returns false after a message on
+ *  standard error if names clash in Python; the output is of no use then. */
+bool print_python(FILE *out, const struct python_item *items, size_t count);
 
 #endif

@@ -165,22 +165,13 @@ static void print_bytes(FILE *out, const struct idl_type_node *n, const char *wh
 	fputs("\n};\n", out);
 }
 
-/* Type information of a topic type, from the front end's own generator. */
-static bool print_information(FILE *out, struct idl_types *t, const struct idl_type_node *n,
-			      const idlc_generator_config_t *config, bool *printed_out)
+static void print_information(FILE *out, const struct idl_type_node *n)
 {
-	idl_typeinfo_typemap_t made = {0};
-
-	*printed_out = false;
-	if (!idl_has_identity(n) || !config->generate_type_info ||
-	    !config->generate_typeinfo_typemap)
-		return true;
-	if (config->generate_typeinfo_typemap(t->pstate, n->node, &made) != IDL_RETCODE_OK)
-		return false;
-	print_bytes(out, n, "information", made.typeinfo, made.typeinfo_size);
-	print_bytes(out, n, "mapping", made.typemap, made.typemap_size);
-	*printed_out = true;
-	return true;
+	if (!n->type.type_information)
+		return;
+	print_bytes(out, n, "information", n->type.type_information,
+		    n->type.type_information_bytes);
+	print_bytes(out, n, "mapping", n->type.type_mapping, n->type.type_mapping_bytes);
 }
 
 /* The program of a topic type, as steps; offsets are this host's, see print_program_use(). */
@@ -261,7 +252,7 @@ static void print_dimensions(FILE *out, const struct idl_type_node *n)
 }
 
 /* C++ wants the fields in the order of their declaration. */
-static void print_descriptor(FILE *out, const struct idl_type_node *n, bool informed)
+static void print_descriptor(FILE *out, const struct idl_type_node *n)
 {
 	const struct apus_type *type = &n->type, *aligned = type;
 
@@ -314,7 +305,7 @@ static void print_descriptor(FILE *out, const struct idl_type_node *n, bool info
 		print_program_use(out, n, type->ops_xcdr2, 2);
 		fputs("#endif\n", out);
 	}
-	if (informed)
+	if (type->type_information)
 		fprintf(out,
 			"\t.type_information = %s_information,\n\t.type_mapping = %s_mapping,\n"
 			"\t.type_information_bytes = sizeof(%s_information),\n"
@@ -326,11 +317,9 @@ static void print_descriptor(FILE *out, const struct idl_type_node *n, bool info
 	fputs("};\n", out);
 }
 
-bool idl_print_source(FILE *out, struct idl_types *types, const char *header,
-		      const idlc_generator_config_t *config)
+void idl_print_source(FILE *out, struct idl_types *types, const char *header)
 {
 	const struct idl_type_node *n;
-	bool informed;
 
 	mark_used(types);
 	fputs("/* Made from IDL by the Apus back-end of idlc. Do not edit. */\n", out);
@@ -343,8 +332,7 @@ bool idl_print_source(FILE *out, struct idl_types *types, const char *header,
 			print_labels(out, n);
 		if (n->type.member_count)
 			print_members(out, n);
-		if (!print_information(out, types, n, config, &informed))
-			return false;
+		print_information(out, n);
 		if (has_codec(n)) {
 			fputs("\n#if APUS_CODECS\n", out);
 			codec_print_tables(out, &n->type, n->c_name, n->symbol);
@@ -353,7 +341,6 @@ bool idl_print_source(FILE *out, struct idl_types *types, const char *header,
 			print_program(out, n, n->type.ops_xcdr2, 2);
 			fputs("#endif\n", out);
 		}
-		print_descriptor(out, n, informed);
+		print_descriptor(out, n);
 	}
-	return true;
 }

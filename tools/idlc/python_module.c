@@ -67,24 +67,7 @@ static size_t add_constants(const void *list, const char *scope, struct python_i
 	return count;
 }
 
-static bool add_identity(const struct idl_types *types, struct idl_type_node *n,
-			 const idlc_generator_config_t *config)
-{
-	idl_typeinfo_typemap_t made = {0};
-
-	if (!idl_has_identity(n) || !config->generate_type_info ||
-	    !config->generate_typeinfo_typemap)
-		return true;
-	if (config->generate_typeinfo_typemap(types->pstate, n->node, &made) != IDL_RETCODE_OK)
-		return false;
-	n->type.type_information = made.typeinfo;
-	n->type.type_information_bytes = (uint32_t)made.typeinfo_size;
-	n->type.type_mapping = made.typemap;
-	n->type.type_mapping_bytes = (uint32_t)made.typemap_size;
-	return true;
-}
-
-bool idl_print_python(FILE *out, struct idl_types *types, const idlc_generator_config_t *config)
+bool idl_print_python(FILE *out, const struct idl_types *types)
 {
 	size_t count = add_constants(types->pstate->root, "", NULL, 1);
 	struct python_item *items;
@@ -93,12 +76,8 @@ bool idl_print_python(FILE *out, struct idl_types *types, const idlc_generator_c
 		count++;
 	items = idl_zalloc(count * sizeof(*items));
 	count = add_constants(types->pstate->root, "", items, 0);
-	for (struct idl_type_node *n = types->first; n; n = n->next) {
-		if (!add_identity(types, n, config))
-			return false;
+	for (const struct idl_type_node *n = types->first; n; n = n->next)
 		if (n->node)
 			items[count++] = (struct python_item){n->type.name, &n->type};
-	}
-	print_python(out, items, count);
-	return true;
+	return print_python(out, items, count);
 }

@@ -12,8 +12,6 @@ struct idl_input {
 	uint32_t include_dir_count;
 	const char *const *macros; /* -D */
 	uint32_t macro_count;
-	/** For idl_load(): a type with a wstring gets TypeObjects too, which only apus_type_build() may read. */
-	bool describes_wstrings;
 	const char *extensibility; /* of types that state none, as idlc's -x; NULL: final */
 	/* Reads as release 0.4 did, which ignored annotations in comments, those of XTypes 1.1 and
 	 * the pragmas of OpenDDS, and left arithmetic to the front end. */

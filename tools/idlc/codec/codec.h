@@ -17,7 +17,8 @@ struct codec_file {
 	FILE *out;
 	const char *name; /* of the topic type being printed */
 	bool is_compact;  /* that type is large, so its code calls where other code is inlined */
-	struct codec_part *parts; /* the functions for large nested types, which all codecs share */
+	int part_count;
+	void *parts; /* a tree of the functions for large nested types, which all codecs share */
 };
 
 /** These two stand around the calls of codec_print_functions(). */

@@ -4,6 +4,7 @@
 
 #include <apus/codec.h>
 #include <inttypes.h>
+#include <search.h>
 #include <stdlib.h>
 
 /* A nested type that weighs more has a function of its own, which keeps the size of the code linear
@@ -17,7 +18,6 @@
 #define COMPACT_INLINE_WEIGHT 6
 
 struct codec_part {
-	struct codec_part *next;
 	const struct apus_type *type;
 	enum codec_job job;
 	int version, number;
@@ -160,6 +160,37 @@ static size_t count_strings(const struct apus_type *type)
 	return count;
 }
 
+static int order_of(uintptr_t a, uintptr_t b)
+{
+	return (a > b) - (a < b);
+}
+
+/* Each `sequence<T>` of a file has a descriptor of its own. */
+static int compare_types(const struct apus_type *a, const struct apus_type *b)
+{
+	if (a->kind != b->kind)
+		return order_of(a->kind, b->kind);
+	if (a->kind < APUS_KIND_STRING || a->kind >= APUS_KIND_STRUCT)
+		return order_of((uintptr_t)a, (uintptr_t)b);
+	if (a->bound != b->bound)
+		return order_of(a->bound, b->bound);
+	if (a->bit_bound != b->bit_bound || a->kind == APUS_KIND_STRING)
+		return order_of(a->bit_bound, b->bit_bound);
+	return compare_types(a->element, b->element);
+}
+
+static int compare_parts(const void *x, const void *y)
+{
+	const struct codec_part *a = x, *b = y;
+
+	if (a->job != b->job)
+		return order_of(a->job, b->job);
+	if (a->version != b->version)
+		return a->version - b->version;
+	return a->is_compact != b->is_compact ? a->is_compact - b->is_compact
+					      : compare_types(a->type, b->type);
+}
+
 static const struct codec_part *print_part(const struct codec_function *caller,
 					   const struct apus_type *type, codec_value_fn *print)
 {
@@ -175,35 +206,17 @@ static const struct codec_part *print_part(const struct codec_function *caller,
 	f.phase = CODEC_ALIGNED(1);
 	print(&f, type, (struct codec_place){0});
 	codec_flow(&f, "return (ptrdiff_t)at;");
-	*part = (struct codec_part){.next = file->parts,
-				    .type = type,
+	*part = (struct codec_part){.type = type,
 				    .job = f.job,
 				    .version = f.version,
-				    .number = file->parts ? file->parts->number + 1 : 0,
+				    .number = file->part_count++,
 				    .is_compact = file->is_compact,
 				    .phase = f.phase};
 	memcpy(part->name, file->name, name_bytes);
-	file->parts = part;
+	codec_allocated(tsearch(part, &file->parts, compare_parts));
 	codec_end(&f, "ptrdiff_t apus_part%d_%s(%s, size_t at, size_t end)", part->number,
 		  part->name, parameters[f.job]);
 	return part;
-}
-
-/* Each `sequence<T>` of a file has a descriptor of its own. */
-static bool is_same(const struct apus_type *a, const struct apus_type *b)
-{
-	if (a == b || a->kind != b->kind || a->kind < APUS_KIND_STRING ||
-	    a->kind >= APUS_KIND_STRUCT)
-		return a == b;
-	return a->bound == b->bound && a->bit_bound == b->bit_bound &&
-	       (a->kind == APUS_KIND_STRING || is_same(a->element, b->element));
-}
-
-static bool serves(const struct codec_part *part, const struct codec_function *f,
-		   const struct apus_type *type)
-{
-	return part->job == f->job && part->version == f->version &&
-	       part->is_compact == f->file->is_compact && is_same(part->type, type);
 }
 
 uint32_t codec_string_run(const struct codec_function *f, const struct apus_type *type,
@@ -221,17 +234,19 @@ uint32_t codec_string_run(const struct codec_function *f, const struct apus_type
 void codec_nested(struct codec_function *f, const struct apus_type *type, struct codec_place place,
 		  codec_value_fn *print)
 {
-	const struct codec_part *part = f->file->parts;
+	const struct codec_part *part, key = {.type = type,
+					      .job = f->job,
+					      .version = f->version,
+					      .is_compact = f->file->is_compact};
+	struct codec_part **found;
 	char value[2 * sizeof(struct codec_text)] = "";
 
 	if (weight_of(type) <= (f->file->is_compact ? COMPACT_INLINE_WEIGHT : INLINE_WEIGHT)) {
 		print(f, type, place);
 		return;
 	}
-	while (part && !serves(part, f, type))
-		part = part->next;
-	if (!part)
-		part = print_part(f, type, print);
+	found = tfind(&key, &f->file->parts, compare_parts);
+	part = found ? *found : print_part(f, type, print);
 	if (f->job != CODEC_SKIP)
 		snprintf(value, sizeof(value), "%s, %s", codec_address(place).text,
 			 f->job == CODEC_DECODE ? "arena, " : "");
@@ -262,12 +277,7 @@ struct codec_file codec_begin_file(FILE *out)
 void codec_end_file(struct codec_file *file)
 {
 	fputs("\n#pragma GCC diagnostic pop\n#endif\n\n", file->out);
-	while (file->parts) {
-		struct codec_part *part = file->parts;
-
-		file->parts = part->next;
-		free(part);
-	}
+	tdestroy(file->parts, free);
 }
 
 void codec_print_functions(struct codec_file *file, const struct apus_type *type, const char *name)
