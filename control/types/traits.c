@@ -99,16 +99,6 @@ static bool look_at(void *user, const struct apus_wire_type_hash *hash)
 	return !s->is_standard;
 }
 
-static struct search search_objects(struct apus_ctl_types *types,
-				    const struct apus_wire_type_hash *hash)
-{
-	struct search search = {.types = types};
-
-	if (look_at(&search, hash))
-		apus_ctl_types_dependencies(types, hash, 1, look_at, &search);
-	return search;
-}
-
 uint8_t apus_ctl_type_traits(struct apus_ctl_types *types, const struct apus_type *type)
 {
 	const unsigned int found = inspect(type, false);
@@ -117,7 +107,7 @@ uint8_t apus_ctl_type_traits(struct apus_ctl_types *types, const struct apus_typ
 	const struct apus_wire_type_object *root;
 	struct apus_wire_type_information information;
 	const struct apus_wire_type_hash *hash;
-	struct search search;
+	struct search search = {.types = types};
 	struct apus_wire_value value;
 
 	if (type->type_information_bytes == 0)
@@ -129,12 +119,10 @@ uint8_t apus_ctl_type_traits(struct apus_ctl_types *types, const struct apus_typ
 	/* A descriptor does not show its base. */
 	if (root && root->inner && type->extensibility == APUS_APPENDABLE)
 		traits |= APUS_TRAIT_NESTED_APPENDABLE;
-	search = search_objects(types, hash);
+	if (look_at(&search, hash))
+		apus_ctl_types_dependencies(types, hash, 1, look_at, &search);
 	if (search.is_standard || search.is_wide)
 		traits |= APUS_TRAIT_NEW_OBJECTS;
-	/* The back-end corrects an int8 in the complete objects alone, and peers match by the minimal ones. */
-	if (search.is_standard && apus_ctl_types_get(types, &information.minimal))
-		search = search_objects(types, &information.minimal);
 	if ((found & UNION) || ((found & UNASSIGNABLE) && !search.is_standard))
 		traits |= APUS_TRAIT_OLD_OBJECTS;
 	return traits;

@@ -455,6 +455,8 @@ static const struct apus_type *build_object(struct build *b, const struct apus_w
 {
 	switch (o->kind) {
 	case APUS_TK_ALIAS:
+		if (o->name && strcmp(o->name, APUS_WIRE_INT8_ALIAS) == 0)
+			return &apus_type_int8;
 		return o->name && strcmp(o->name, wchar_unit.name) == 0 ? &wchar_unit
 									: build_ref(b, o->inner);
 	case APUS_TK_ENUM:

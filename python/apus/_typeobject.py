@@ -178,13 +178,14 @@ class _Objects:
 
 
 def corrects(type: Type, mapping: bytes) -> bool:
-    """Whether identity_of() should replace the objects of idlc, which may call an int8 a char.
+    """Whether identity_of() should replace the objects of idlc, in which an int8 is a char or an alias of it.
 
     The model lacks base structs, appendable enums and the typedefs inside an array, so those types keep their objects.
     """
     if not _has_int8(type) or re.search(rb"\xf2(\x51.\0.{4}\xf2|\x40\x02\0|\x41\0\0.{4}\x02\0)", mapping, re.S):
         return False
-    return b"\xf2\x30\0\0" not in mapping or all(len(part.dims) < 2 for part in _parts(type))
+    typedefs = mapping.count(b"\xf2\x30\0\0") - (b"apus_int8\0" in mapping)  # The back-end has added that alias.
+    return not typedefs or all(len(part.dims) < 2 for part in _parts(type))
 
 
 def identity_of(type: Type) -> tuple[bytes, bytes]:

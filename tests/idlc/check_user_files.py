@@ -106,7 +106,7 @@ class UserFiles(unittest.TestCase):
     def test_a_default_on_a_collection_is_ignored(self):
         self.write("s.idl", "typedef long A[2]; @final struct S { @default(5) long a[2]; @default(1) A b;\n"
                             "@default(1) sequence<long> x; };")
-        done = self.run_here(APUS, "filter", "a[1] = 0 AND x.length = 0", "--idl", "s.idl", stdin="{}")
+        done = self.run_here(APUS, "filter", "a[1] = 2", "--idl", "s.idl", stdin='{"a":[1,2],"b":[0,0],"x":[]}')
         self.assertEqual((done.stdout, done.stderr.count("is not applied")), ("true\n", 3))
 
     def test_tree_of_includes(self):

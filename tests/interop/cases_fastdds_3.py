@@ -52,15 +52,20 @@ def writer_qos(name):
     return "autodispose=off" + ",representation=xcdr2" * (name == "Session")
 
 
+def matching(name):
+    """The recorded peer obeys the @bit_bound of Phase."""
+    return ("--set", "type_matching=lenient") * (name in ("Legs", "Session"))
+
+
 def write(world, name):
-    return world.apus("pub", name, "--idl", path_of("types.idl"), "--type", name, "--wait-matched", 1,
+    return world.apus("pub", name, "--idl", path_of("types.idl"), "--type", name, "--wait-matched", 1, *matching(name),
                       "--qos", writer_qos(name), "--dispose", json.dumps(KEYS[name][1]),
                       "--unregister", json.dumps(KEYS[name][2]), *map(json.dumps, samples_of(name)))
 
 
 def read(world, name, *words):
     return world.apus("sub", "echo_" + name, "--json", "--count", 5, "--timeout", 20, "--qos", "reliability=reliable",
-                      *words)
+                      *matching(name), *words)
 
 
 def check_read(lines, name):

@@ -63,7 +63,7 @@ for suffix, shapes in (("f", 26), ("a", 28)):
         """Fast DDS's notices, which carry a key hash only: each finds its instance, also where that is not
         the hash of the rule."""
         with World() as world:
-            samples, sent = run_peer(world, "fastdds", suffix)
+            samples, sent = run_peer(world, "fastdds", suffix, {"APUS_TYPE_MATCHING": "lenient"})
             equal(len(samples), 3 * shapes, "samples")
             for sample in samples:
                 if sample["n"] > 0:

@@ -143,12 +143,12 @@ def test_names_that_clash_in_python_are_refused(text):
 def test_int8_stays_a_number_in_any_type(pair, start):
     Path("t.idl").write_text("""typedef int8 Row[2]; @nested struct Base { int8 a; char c; };
         @nested union U switch (int8) { case -1: sequence<int8> s; }; struct T : Base { Row grid[1][1]; U u; };""")
-    text = '{"a":-2,"c":"x","grid":[-3,4],"u":{"_d":-1,"s":[-5]}}'
+    text = '{"a":-2,"c":"x","grid":[-3,4],"u":{"s":[-5]}}'
     start("apus", "pub", "T", "--idl", "t.idl", "--qos", "durability=transient_local", "--linger", "60", text)
     value, = take(pair[1].reader("T", durability="transient_local", filter="a < 0", **ALL), 1)
     assert (value.a, value.c, value.grid.tolist(), value.u.s.tolist()) == (-2, "x", [[[-3, 4]]], [-5])
     learnt = _native.build_type(*apus.load_idl("t.idl").T.__apus_type__.identity, _load.import_type).cls
-    assert apus.deserialize(learnt, apus.serialize(value)) == value
+    assert repr(apus.deserialize(learnt, apus.serialize(value))) == repr(value)
 
 
 def test_a_missing_or_failing_compiler_says_why(monkeypatch):

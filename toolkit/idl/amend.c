@@ -10,10 +10,11 @@
 #include "toolkit/idl/source/outline.h"
 #include "wire/xtypes/typeobject.h"
 
+#include <idl/version.h>
 #include <stdlib.h>
 
-#define INFORMATION_BYTES 128
-#define ID_BYTES          (1 + APUS_WIRE_TYPE_HASH_BYTES)
+#define SMALL_BYTES 128 /* room for a TypeInformation, or for an alias */
+#define ID_BYTES    (1 + APUS_WIRE_TYPE_HASH_BYTES)
 
 enum form { MINIMAL, COMPLETE, FORMS };
 
@@ -37,6 +38,7 @@ struct part {
 struct mapping {
 	struct part *parts; /* sorted by `source` */
 	uint32_t count;
+	struct object int8; /* the complete object of that alias, once it is used */
 	bool failed;
 };
 
@@ -52,7 +54,7 @@ static const uint8_t equivalences[FORMS] = {APUS_WIRE_EK_MINIMAL, APUS_WIRE_EK_C
 static bool is_wrong(const struct apus_type *type, enum form form)
 {
 	bool wrong = apus_type_is_wstring(type) || apus_type_is_wchar(type) ||
-		     (form == COMPLETE && type->kind == APUS_KIND_INT8);
+		     (IDL_VERSION_MAJOR < 11 && form == COMPLETE && type->kind == APUS_KIND_INT8);
 
 	for (uint32_t i = 0; i < type->member_count && !wrong; i++)
 		wrong = is_wrong(type->members[i].type, form);
@@ -183,6 +185,9 @@ static void put_name(struct writer *w, const char *name)
 static const struct part *amend(struct mapping *m, const struct apus_wire_type_hash *hash,
 				const struct apus_type *leaf);
 
+static void put_object(struct mapping *m, struct writer *w, const struct apus_wire_type_object *o,
+		       const struct apus_type *leaf);
+
 static bool is_stand_in(const struct mapping *m, const struct apus_wire_type_ref *ref,
 			const char *name)
 {
@@ -196,11 +201,49 @@ static bool is_wstring(const struct mapping *m, const struct apus_wire_type_ref 
 	return ref->kind == APUS_TK_STRING16 || is_stand_in(m, ref->element, IDL_WSTRING_UNIT);
 }
 
-static bool ends_in_hash(const struct mapping *m, const struct apus_wire_type_ref *ref)
+/* The mapping may have been corrected before. */
+static bool is_int8(const struct mapping *m, const struct apus_wire_type_ref *ref,
+		    const struct apus_type *leaf)
+{
+	return leaf->kind == APUS_KIND_INT8 &&
+	       (ref->kind == APUS_TK_CHAR8 || is_stand_in(m, ref, APUS_WIRE_INT8_ALIAS));
+}
+
+static bool ends_in_hash(const struct mapping *m, const struct apus_wire_type_ref *ref,
+			 const struct apus_type *leaf, enum form form)
 {
 	while (ref->element && !is_wstring(m, ref))
 		ref = ref->element;
+	if (is_int8(m, ref, leaf))
+		return form == COMPLETE;
 	return ref->hash.kind && !is_stand_in(m, ref, IDL_WCHAR_UNIT);
+}
+
+static struct object object_of(const struct writer *w)
+{
+	struct object o = {.bytes = w->start, .byte_count = bytes_of(w)};
+
+	apus_wire_type_hash_of(equivalences[w->form], o.bytes, o.byte_count, &o.hash);
+	return o;
+}
+
+static void put_int8(struct mapping *m, struct writer *w)
+{
+	static const struct apus_wire_type_ref character = {.kind = APUS_TK_CHAR8};
+	static const struct apus_wire_type_object alias = {
+		.kind = APUS_TK_ALIAS, .name = APUS_WIRE_INT8_ALIAS, .inner = &character};
+
+	if (w->form == MINIMAL) {
+		put(w, 1, APUS_TK_CHAR8);
+		return;
+	}
+	if (!m->int8.bytes) {
+		struct writer own = writer_of(SMALL_BYTES, COMPLETE);
+
+		put_object(m, &own, &alias, &apus_type_char);
+		m->int8 = object_of(&own);
+	}
+	apus_wire_sink_bytes(&w->sink, &m->int8.hash, ID_BYTES);
 }
 
 static void put_ref(struct mapping *m, struct writer *w, const struct apus_wire_type_ref *ref,
@@ -212,6 +255,8 @@ static void put_ref(struct mapping *m, struct writer *w, const struct apus_wire_
 		is_large |= ref->dims[i] > UINT8_MAX;
 	if (is_stand_in(m, ref, IDL_WCHAR_UNIT)) {
 		put(w, 1, APUS_TK_CHAR16);
+	} else if (is_int8(m, ref, leaf)) {
+		put_int8(m, w);
 	} else if (ref->hash.kind) {
 		const struct part *part = amend(m, &ref->hash, leaf);
 
@@ -222,7 +267,9 @@ static void put_ref(struct mapping *m, struct writer *w, const struct apus_wire_
 		put(w, is_large ? 4 : 1, ref->bound);
 	} else if (ref->element) {
 		put(w, 1, (ref->dim_count ? TI_ARRAY : TI_SEQUENCE) + is_large);
-		put(w, 1, ends_in_hash(m, ref) ? equivalences[w->form] : APUS_WIRE_EK_BOTH);
+		put(w, 1,
+		    ends_in_hash(m, ref, leaf, w->form) ? equivalences[w->form]
+							: APUS_WIRE_EK_BOTH);
 		put(w, 2, ref->element_flags);
 		put(w, ref->dim_count || is_large ? 4 : 1,
 		    ref->dim_count ? ref->dim_count : ref->bound);
@@ -230,8 +277,7 @@ static void put_ref(struct mapping *m, struct writer *w, const struct apus_wire_
 			put(w, is_large ? 4 : 1, ref->dims[i]);
 		put_ref(m, w, ref->element, leaf);
 	} else {
-		put(w, 1,
-		    w->form == COMPLETE && leaf->kind == APUS_KIND_INT8 ? APUS_TK_INT8 : ref->kind);
+		put(w, 1, ref->kind);
 	}
 }
 
@@ -315,14 +361,11 @@ static const struct part *amend(struct mapping *m, const struct apus_wire_type_h
 				       part->parsed.kind != APUS_TK_BITMASK;
 	     form++) {
 		struct writer w = writer_of(2 * part->forms[COMPLETE].byte_count, form);
-		struct object *o = &part->forms[form];
 
 		put_object(m, &w, &part->parsed, leaf);
 		m->failed |= w.sink.failed;
-		if (!is_wrong(leaf, form))
-			continue;
-		*o = (struct object){.bytes = w.start, .byte_count = bytes_of(&w)};
-		apus_wire_type_hash_of(equivalences[form], o->bytes, o->byte_count, &o->hash);
+		if (is_wrong(leaf, form))
+			part->forms[form] = object_of(&w);
 	}
 	return part;
 }
@@ -332,13 +375,15 @@ static const struct part *amend(struct mapping *m, const struct apus_wire_type_h
 /* Types that differ in their names alone share a minimal object. */
 static void put_pairs(const struct mapping *m, struct writer *w, enum form form)
 {
-	struct object *objects = idl_zalloc(m->count * sizeof(*objects));
+	struct object *objects = idl_zalloc((m->count + 1) * sizeof(*objects));
 	const size_t start = begin(w);
 	uint32_t count = 0, distinct = 0;
 
 	for (uint32_t i = 0; i < m->count; i++)
 		if (m->parts[i].is_used)
 			objects[count++] = m->parts[i].forms[form];
+	if (form == COMPLETE && m->int8.bytes)
+		objects[count++] = m->int8;
 	qsort(objects, count, sizeof(*objects), compare_hashes);
 	for (uint32_t i = 0; i < count; i++)
 		if (i == 0 || compare_hashes(&objects[distinct - 1], &objects[i]) != 0)
@@ -393,9 +438,9 @@ bool idl_amend_identity(struct apus_type *type)
 						     root->forms[COMPLETE].hash,
 						     (uint32_t)root->forms[MINIMAL].byte_count,
 						     (uint32_t)root->forms[COMPLETE].byte_count};
-	type->type_information = information = idl_zalloc(INFORMATION_BYTES);
+	type->type_information = information = idl_zalloc(SMALL_BYTES);
 	type->type_information_bytes =
-		(uint32_t)apus_wire_type_information_write(&hashes, information, INFORMATION_BYTES);
+		(uint32_t)apus_wire_type_information_write(&hashes, information, SMALL_BYTES);
 	type->type_mapping = w.start;
 	type->type_mapping_bytes = (uint32_t)bytes_of(&w);
 	return true;

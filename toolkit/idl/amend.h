@@ -3,8 +3,8 @@
  * Corrects the type information that the front end makes. It calls an int8 a char (release 0.10), and
  * sees only stand-ins for wstring and wchar (source/outline.h).
  *
- * An int8 changes the complete TypeObjects alone. Matching goes by the minimal hash, which so stays that
- * of Cyclone DDS 0.10 and of earlier generated code.
+ * An int8 becomes an alias of char, and only in the complete TypeObjects. So Cyclone DDS 0.10 can still read
+ * them, and the minimal hash, by which peers match, stays that of its own and of earlier generated code.
  */
 #ifndef APUS_IDLC_AMEND_H
 #define APUS_IDLC_AMEND_H

@@ -21,6 +21,9 @@
 /** Longest member and type names (XTypes 1.3 annex B), without NUL. */
 #define APUS_WIRE_TYPE_NAME_BYTES 256
 
+/** An alias of char that stands for int8, which Cyclone DDS 0.10 does not know. */
+#define APUS_WIRE_INT8_ALIAS "apus_int8"
+
 /** Kinds (XTypes 1.3 annex B). Strings and plain collections of an identifier appear under the kind of type
  *  they are; a hashed identifier under its equivalence kind. */
 enum apus_wire_tk {
