@@ -237,10 +237,6 @@ void apus_dp_shm_in_resume(struct apus_dp_worker *worker, struct apus_dp_shm_in 
 
 /** Takes a burst of records from each log that has some for a worker. Returns how many. */
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now);
-/** True if a writer has set a ready bit, perhaps that of a dormant log. */
-bool apus_dp_shm_has_bits(const struct apus_dp_worker *worker);
-/** Puts the logs with such bits into the polled list, and into the lists of their readers. */
-void apus_dp_shm_list_ready(struct apus_dp_worker *worker, struct apus_mono now);
 /** Before a worker sleeps: asks all writers to wake it. False: something has come; do not sleep. */
 bool apus_dp_shm_doze(struct apus_dp_worker *worker);
 /** Undoes that for a thread that polls for a while, and puts the log with the latest records into the polled list. */

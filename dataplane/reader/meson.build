@@ -32,6 +32,7 @@ dataplane_sources += files(
   'retry.c',
   'room.c',
   'run.c',
+  'shm/dormant.c',
   'shm/drain.c',
   'shm/ready.c',
   'slot.c',

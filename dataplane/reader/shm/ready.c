@@ -10,10 +10,8 @@
  * While the application keeps taking from a reader, even in vain, the worker *leaves* that reader's logs to the takes.
  * It neither drains nor arms them, so a sample goes straight to a take, and its write needs no fence. A poll takes over
  * once the takes stop; a worker thread that sleeps sets a timer for that.
- *
- * A take reads one word of each log in its reader's list. So the armed logs of a reader with many writers leave that list.
- * They are *dormant* until a poll or a take finds their ready bits.
  */
+#include "dataplane/reader/shm/dormant.h"
 #include "dataplane/reader/shm/record.h"
 #include "dataplane/reader/take/take.h"
 
@@ -29,39 +27,6 @@
 #define LEFT_NS (5 * UNSURE_NS / 2)
 /* That thread arms a log again that has had no record for this long, and so sleeps undisturbed. */
 #define SILENT_NS APUS_NS_PER_MS
-/* So many logs of a reader are never dormant. */
-#define FEW_LOGS 4
-
-/* ---- the list of a reader ------------------------------------------------------------------- */
-
-/* The log comes last in turn. */
-static void link_log(struct apus_dp_reader *r, struct apus_dp_shm_in *end)
-{
-	if (r->logs.count++ == 0)
-		r->logs.next = end->previous_of_reader = end;
-	end->next_of_reader = r->logs.next;
-	end->previous_of_reader = r->logs.next->previous_of_reader;
-	end->previous_of_reader->next_of_reader = end;
-	r->logs.next->previous_of_reader = end;
-}
-
-static void unlink_log(struct apus_dp_reader *r, struct apus_dp_shm_in *end)
-{
-	end->previous_of_reader->next_of_reader = end->next_of_reader;
-	end->next_of_reader->previous_of_reader = end->previous_of_reader;
-	end->previous_of_reader = NULL;
-	r->logs.count--;
-	if (r->logs.next == end)
-		r->logs.next = r->logs.count ? end->next_of_reader : NULL;
-}
-
-static void rouse(struct apus_dp_shm_in *end)
-{
-	if (end->previous_of_reader)
-		return;
-	end->state->reader->logs.dormant_count--;
-	link_log(end->state->reader, end);
-}
 
 /* ---- arming --------------------------------------------------------------------------------- */
 
@@ -102,16 +67,11 @@ static bool arm(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
  * matches between `link` and the match. */
 static struct apus_dp_shm_in **unlist(struct apus_dp_shm_in **link, struct apus_dp_shm_in *end)
 {
-	struct apus_dp_reader *r = end->state->reader;
-
 	while (*link != end)
 		link = &(*link)->next_polled;
 	*link = end->next_polled;
 	end->is_polled = false;
-	if (r->logs.count > FEW_LOGS && end->previous_of_reader && !end->is_stalled) {
-		unlink_log(r, end);
-		r->logs.dormant_count++;
-	}
+	apus_dp_log_rest(end);
 	return link;
 }
 
@@ -143,7 +103,7 @@ void apus_dp_shm_wake(struct apus_dp_worker *worker)
 		apus_shm_seat_attend(end->log.at.seat, APUS_SHM_AWAKE);
 		end->active_round = worker->shm_round;
 		apus_dp_shm_in_poll(worker, end);
-		rouse(end);
+		apus_dp_log_rouse(end);
 	}
 	for (uint32_t i = 0; i < worker->shm_index_count; i++)
 		apus_shm_ready_wake(worker->shm_index[i].shared);
@@ -164,60 +124,6 @@ void apus_dp_shm_end_taking(struct apus_dp_reader *r)
 }
 
 /* ---- polling -------------------------------------------------------------------------------- */
-
-/* Answers a probe, and acts on assertions of liveliness. The ready bit orders the relaxed accesses. */
-static void read_page(struct apus_dp_shm_in *end, struct apus_mono now)
-{
-	/* Relaxed, all four: see above. */
-	const uint64_t asked = apus_shm_load(&end->page->asked, relaxed);
-	const uint64_t assertions = apus_shm_load(&end->page->assertions, relaxed);
-
-	if (asked != apus_shm_load(&end->page->answered, relaxed)) /* relaxed: likewise */
-		apus_shm_store(&end->page->answered, asked, relaxed);
-	if (assertions > end->assertions) {
-		end->assertions = assertions;
-		apus_dp_reader_assert_writer(end->state, now);
-	}
-	if (APUS_UNLIKELY(end->state->reader->config.subscriber) && end->state->order.first)
-		apus_dp_order_wake(end->state, now);
-}
-
-static APUS_NOINLINE void list_ready(struct apus_dp_worker *worker, struct apus_dp_shm_bitmap *b,
-				     struct apus_mono now)
-{
-	uint64_t words = apus_shm_ready_take(&b->shared->summary) & ~APUS_SHM_ASLEEP;
-
-	for (; words; words &= words - 1) {
-		const int word = __builtin_ctzll(words);
-		uint64_t bits = apus_shm_ready_take(&b->shared->words[word]);
-
-		for (; bits; bits &= bits - 1) {
-			struct apus_dp_shm_in *end = b->by_bit[64 * word + __builtin_ctzll(bits)];
-
-			for (; end; end = end->next_of_bit) {
-				__builtin_prefetch(apus_shm_log_cell(&end->log, 0));
-				apus_dp_shm_in_poll(worker, end);
-				rouse(end);
-				read_page(end, now);
-			}
-		}
-	}
-}
-
-bool apus_dp_shm_has_bits(const struct apus_dp_worker *worker)
-{
-	for (uint32_t i = 0; i < worker->shm_index_count; i++)
-		if (apus_shm_ready_has_bits(worker->shm_index[i].shared))
-			return true;
-	return false;
-}
-
-APUS_ALWAYS_INLINE void apus_dp_shm_list_ready(struct apus_dp_worker *worker, struct apus_mono now)
-{
-	for (uint32_t i = 0; i < worker->shm_index_count; i++)
-		if (APUS_UNLIKELY(apus_shm_ready_has_bits(worker->shm_index[i].shared)))
-			list_ready(worker, worker->shm_index[i].bitmap, now);
-}
 
 /* True if a backlog is as well off in the log as in the history, while the application works it off. With keys, an
  * application that polls the worker itself would notice what the poll has left. */
@@ -313,7 +219,7 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 			link = &end->next_polled;
 			continue;
 		}
-		rouse(end);
+		apus_dp_log_rouse(end);
 		if (has_records)
 			apus_dp_log_prefetch_next(end);
 		end->is_left = is_left_to_takes(worker, end, has_records, previous, now);
@@ -341,7 +247,7 @@ static void join(struct apus_dp_reader_state *s)
 	struct apus_dp_shm_in *end = s->shm;
 	struct apus_dp_shm_bitmap *b = end->bitmap;
 
-	link_log(r, end);
+	apus_dp_log_link(r, end);
 	if (b->match_count++ == 0) {
 		worker->shm_index[worker->shm_index_count].shared = b->shared;
 		worker->shm_index[worker->shm_index_count++].bitmap = b;
@@ -387,8 +293,8 @@ static void leave(struct apus_dp_reader_state *s)
 	for (uint32_t i = 0; !end->bitmap->match_count && i < worker->shm_index_count; i++)
 		if (worker->shm_index[i].bitmap == end->bitmap)
 			worker->shm_index[i] = worker->shm_index[--worker->shm_index_count];
-	rouse(end);
-	unlink_log(r, end);
+	apus_dp_log_rouse(end);
+	apus_dp_log_unlink(r, end);
 	worker->other_matches++;
 	s->shm->is_stalled = false;
 }

@@ -13,6 +13,7 @@
 #define APUS_DATAPLANE_READER_TAKE_H
 
 #include "dataplane/reader/internal.h"
+#include "dataplane/reader/shm/dormant.h"
 #include "wire/cdr/fixed.h"
 
 /** A take of values ends after so many bytes of payloads, which bounds the time under the worker lock. */
