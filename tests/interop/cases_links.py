@@ -16,6 +16,8 @@ LAN = {"a": "10.1.0.1/24", "b": "10.1.0.2/24"}
 FRAME_BYTES = 1280 * 720 * 3
 # What an unprivileged process gets on a host with default limits.
 SMALL_BUFFER = "socket.send_bytes=212992"
+# A writer that follows the link's rate would not fill that buffer.
+NO_PACE = "pace.bytes=1073741824"
 
 
 class Stream:
@@ -25,10 +27,10 @@ class Stream:
         self.net, self.count = net, count
         self.words = [reliability, size, count, hz]
 
-    def start(self, role, host, readers=0, settings=()):
+    def start(self, role, host, readers=0, settings=(), before=()):
         program = os.path.join(Paths.build, "tests", "interop", "frames")
-        return self.net.start([program, role, *map(str, self.words + [readers]), *settings], f"frames {role}", host,
-                              stdin=True)
+        return self.net.start([*before, program, role, *map(str, self.words + [readers]), *settings], f"frames {role}",
+                              host, stdin=True)
 
     def publish(self, readers, settings=()):
         """Returns the publisher's counters after its last write."""
@@ -88,7 +90,7 @@ def full_socket_sqpoll():
             raise Skip(probe.errors.strip())
 
     # The link is slow enough to fill the socket even while the kernel's thread has to share its core.
-    counters = bursts_wait(settings, check_kernel, mbit=30, count=3)
+    counters = bursts_wait([*settings, NO_PACE], check_kernel, mbit=30, count=3)
     expect(counters["queue.tx_delayed"] > 0, "nothing waited")
 
 
@@ -100,7 +102,7 @@ def full_daemon():
 
     with Network() as scratch:
         settings = ["transport=worker", "worker.directory=" + os.path.join(scratch.directory, "w")]
-        bursts_wait(settings, start_daemon)
+        bursts_wait([*settings, NO_PACE], start_daemon)
 
 
 @case("links/slow-link-hurts-no-other")
@@ -139,6 +141,25 @@ def vanished_host():
         counters = written(pub)
         stream.expect_all(local, missing=5)
         expect(counters["queue.host_sockets"] > 0, "the send buffer was never full")
+
+
+@case("links/own-socket-serves-each-interface")
+def group_on_second_interface():
+    """A link-scope group fills the send buffer, and its readers are on the second interface."""
+    settings = ["transport.ipv6=on", "multicast=on", "multicast.fixed=on", "multicast.groups=ff12::77"]
+    with Network() as net:
+        net.link("first", {"a": "fd01::1/64", "c": "fd01::2/64"})
+        net.link("second", {"a": "fd02::1/64", "b": "fd02::2/64"})
+        net.limit_rate("a", "second", "20mbit")
+        net.await_carrier("a", "second")
+        stream = Stream(net, "best_effort", 10000, 200, 0)
+        subs = [stream.start("sub", "b", settings=settings) for _ in range(2)]
+        pub = stream.start("pub", "a", 2, [*settings, SMALL_BUFFER])
+        counters = written(pub)
+        for sub in subs:
+            stream.expect_all(sub, missing=20)  # on a busy machine, a veth reorders packets
+        expect(counters["queue.host_sockets"] > 0, "the send buffer was never full")
+        expect(net.sent("a", "second")["bytes"] < 3000000, "each reader has got a copy of its own")
 
 
 def slow_link_bytes(reader, size, queue="20m", loss=0):

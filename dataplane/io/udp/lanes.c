@@ -7,8 +7,9 @@
  * socket's send buffer. A host that finds that buffer full gets a socket of its own, a lane. The
  * host that filled the buffer gets one too, and the shared socket drains.
  *
- * A lane has the queue's own port, so firewalls see the same flow. It is connected to the host's
- * discard port only so that the kernel delivers nothing to it.
+ * A lane has the queue's own port, and is not connected. Firewalls and queueing disciplines thus see
+ * one flow, and a lane cannot overtake what the shared socket has queued. It is bound to a reserved
+ * multicast address, so the kernel delivers nothing to it, and takes its source address from the route.
  */
 #include "dataplane/io/udp/udp.h"
 #include "base/shared/cancel.h"
@@ -17,7 +18,6 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define DISCARD_PORT      9
 #define QUEUE_MIN_BYTES   16384
 #define QUEUE_FIRST_BYTES 65536
 
@@ -28,36 +28,55 @@ static bool set_flag(int fd, int level, int option, int value)
 
 /* The shared socket allows the sharing only for this moment: a port that others can bind would no
  * longer claim a participant index. A lane goes on allowing it, for the next lane. */
-static bool bind_beside(int fd, int shared_fd)
+static bool bind_beside(int fd, const struct apus_dp_udp *u)
 {
-	union apus_dp_sockaddr own;
-	socklen_t bytes = sizeof(own);
-	bool is_bound = getsockname(shared_fd, &own.any, &bytes) == 0 &&
-			set_flag(shared_fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
-			set_flag(fd, SOL_SOCKET, SO_REUSEADDR, 1) && bind(fd, &own.any, bytes) == 0;
+	struct apus_dp_addr own = {.family = (uint8_t)u->family, .port = u->q.unicast_port};
+	union apus_dp_sockaddr name;
+	socklen_t bytes;
+	bool is_bound;
 
-	set_flag(shared_fd, SOL_SOCKET, SO_REUSEADDR, 0);
+	if (u->family == AF_INET6)
+		memcpy(own.ip, (uint8_t[]){0xff, 0x0e}, 2); /* ff0e:: */
+	else
+		own.ip[12] = 224;
+	bytes = apus_dp_udp_sockaddr(&own, 0, &name);
+	is_bound = set_flag(u->socket[0].fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
+		   set_flag(fd, SOL_SOCKET, SO_REUSEADDR, 1) && bind(fd, &name.any, bytes) == 0;
+	set_flag(u->socket[0].fd, SOL_SOCKET, SO_REUSEADDR, 0);
 	return is_bound;
 }
 
-static int open_lane(const struct apus_dp_udp *u, struct apus_dp_addr host)
+static bool is_loopback(const struct apus_dp_addr *addr)
+{
+	return addr->family == AF_INET6 ? memcmp(addr->ip, &in6addr_loopback, sizeof(addr->ip)) == 0
+					: addr->ip[12] == IN_LOOPBACKNET;
+}
+
+/* A socket that is bound to the loopback address cannot send to other hosts, and its lanes must not. */
+static bool may_reach(const struct apus_dp_udp *u, const struct apus_dp_addr *host)
+{
+	union apus_dp_sockaddr name = {0};
+	struct apus_dp_addr own;
+
+	if (getsockname(u->socket[0].fd, &name.any, &(socklen_t){sizeof(name)}) != 0)
+		return false;
+	apus_dp_udp_addr_of(&name, &own);
+	return !is_loopback(&own) || is_loopback(host) || apus_dp_addr_is_multicast(host);
+}
+
+static int open_lane(const struct apus_dp_udp *u, const struct apus_dp_addr *host)
 {
 	APUS_DEFER_CANCEL;
-	int fd = apus_dp_udp_socket_open(u->family);
-	union apus_dp_sockaddr to;
-	socklen_t to_bytes;
+	const int fd = may_reach(u, host) ? apus_dp_udp_socket_open(u->family) : -1;
 
 	if (fd < 0)
 		return -1;
-	host.port = DISCARD_PORT;
-	to_bytes = apus_dp_udp_sockaddr(&host, 0, &to);
 	/* With RECVERR, a full queueing discipline refuses a datagram instead of dropping it. */
 	if (u->family == AF_INET6)
 		set_flag(fd, IPPROTO_IPV6, IPV6_RECVERR, 1);
 	else
 		set_flag(fd, IPPROTO_IP, IP_RECVERR, 1);
-	if (apus_dp_udp_prepare_sender(&u->config, fd) == 0 && bind_beside(fd, u->socket[0].fd) &&
-	    connect(fd, &to.any, to_bytes) == 0)
+	if (apus_dp_udp_prepare_sender(&u->config, fd) == 0 && bind_beside(fd, u))
 		return fd;
 	close(fd);
 	return -1;
@@ -91,7 +110,7 @@ bool apus_dp_udp_add_lane(struct apus_dp_udp *u, const struct apus_dp_tx *tx)
 
 	for (uint32_t i = 0; i < u->lane_count && u->lane_count == APUS_DP_UDP_LANE_MAX; i++)
 		(void)apus_dp_udp_close_idle_lane(u, &u->lanes[i]);
-	fd = u->lane_count < APUS_DP_UDP_LANE_MAX ? open_lane(u, tx->to) : -1;
+	fd = u->lane_count < APUS_DP_UDP_LANE_MAX ? open_lane(u, &tx->to) : -1;
 	if (fd < 0)
 		return false;
 	u->lanes[u->lane_count] = (struct apus_dp_udp_lane){.host = apus_dp_route_of(tx), .fd = fd};

@@ -275,23 +275,13 @@ bool apus_dp_udp_is_full(int error)
 	return error == EAGAIN || error == ENOBUFS || error == ENOMEM;
 }
 
-/* A lane reports an ICMP error by failing the next send, which may be for another port. */
-static bool may_be_stale_error(const struct apus_dp_udp *u, int fd, int error)
-{
-	return fd != u->socket[0].fd && !apus_dp_udp_is_full(error);
-}
-
 /* Sends one datagram without what planning and sendmmsg cost around it: a quarter of a microsecond,
  * which every sample that leaves alone would pay. */
 static APUS_ALWAYS_INLINE struct outcome send_datagram(struct apus_dp_udp *u, int fd,
 						       const struct apus_dp_tx *tx)
 {
-	ssize_t bytes = send_message(u, fd, tx);
+	const ssize_t bytes = send_message(u, fd, tx);
 
-	if (APUS_UNLIKELY(bytes < 0) && may_be_stale_error(u, fd, errno)) {
-		apus_counter_add(&u->q.counters.syscalls, 1);
-		bytes = send_message(u, fd, tx);
-	}
 	apus_counter_add(&u->q.counters.syscalls, 1);
 	if (bytes < 0)
 		return (struct outcome){0, !apus_dp_udp_is_full(errno)};
@@ -320,11 +310,10 @@ static struct outcome conclude(struct apus_dp_udp *u, int fd, const struct apus_
 
 	if (error <= 0)
 		return (struct outcome){settle(u, h), count};
-	if (count > 1 && apus_dp_udp_is_segment_refusal(error))
-		apus_dp_udp_learn_refusal(u, error, &tx[u->burst.first[h]].to,
-					  total_bytes(&tx[u->burst.first[h]]));
-	else if (!may_be_stale_error(u, fd, error))
+	if (count == 1 || !apus_dp_udp_is_segment_refusal(error))
 		return (struct outcome){0, apus_dp_udp_is_full(error) ? 0 : count};
+	apus_dp_udp_learn_refusal(u, error, &tx[u->burst.first[h]].to,
+				  total_bytes(&tx[u->burst.first[h]]));
 	return send_singly(u, fd, tx, h);
 }
 

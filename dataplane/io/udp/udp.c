@@ -307,7 +307,7 @@ void apus_dp_udp_set_interfaces(struct apus_dp_queue *q, const struct apus_dp_ne
 	memcpy(u->config.interfaces, interfaces, count * sizeof(*interfaces));
 	u->config.interface_count = count;
 	apus_dp_udp_join_links(u);
-	apus_dp_udp_close_lanes(u); /* their source addresses are fixed */
+	apus_dp_udp_close_lanes(u); /* they would multicast through the old interface */
 	set_multicast_out(&u->config, u->socket[0].fd);
 }
 
