@@ -393,8 +393,8 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "congestion control off, for a network with reserved capacity."),
 	AUTO("pace.bytes", "bytes", "auto", "auto | 1024…1073741824", 1024, 1073741824, pace_bytes,
 	     "Bytes of a large sample sent to best-effort readers every 2 ms; the next write flushes "
-	     "the rest. auto spreads a sample at 1 Gbit/s, or faster if the topic or an Apus reader "
-	     "allows."),
+	     "the rest. auto spreads a sample at 1 Gbit/s, or at the rate that the topic needs or an "
+	     "Apus reader reports."),
 	AUTO("fragment.bytes", "bytes", "auto", "auto | 256…64000", 256, 64000, fragment_bytes,
 	     "Largest fragment of a sample. A number turns path MTU probing off."),
 

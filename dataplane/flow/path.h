@@ -79,9 +79,15 @@ struct apus_dp_subflow {
 		struct apus_mono began_at;   /* the first write of that backlog */
 		uint64_t began_bytes;        /* sent_bytes then */
 		struct apus_mono lossy_until;
-		double needed_rate; /* bytes a second that end the backlog before the next write */
+		double needed_rate;  /* bytes a second that end the backlog before the next write */
+		double link_rate;    /* that paces a slow path; 0: no answers are expected */
+		double mean_rate;    /* delivered since the backlog began */
+		int64_t idle_rtt_ns; /* smoothed, of the PINGs in front of a backlog */
+		struct apus_mono reported_at;
+		uint64_t looked_bytes; /* sent_bytes when the host's queue was last short */
 		uint32_t window_bytes;
 		uint32_t ping_count; /* since the latest report */
+		bool wants_idle_rtt; /* a PING is to go in front of the next turn */
 	} spread;
 };
 

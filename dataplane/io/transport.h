@@ -320,7 +320,7 @@ struct apus_dp_queue_ops {
 	bool (*has_unsent)(struct apus_dp_queue *q);
 	/** Optional; see apus_dp_queue_overflows(). */
 	uint64_t (*overflows)(struct apus_dp_queue *q);
-	/** Optional. Returns 0 if this host queues less than half a millisecond of data for the route
+	/** Optional. Returns 0 if this host queues only about a millisecond of data for the route
 	 *  of `tx`, which needs no payload. Otherwise returns the pause until the next call. It may set the
 	 *  bytes to send at a time on this link; 0 is any number. */
 	int64_t (*drain_pause_ns)(struct apus_dp_queue *q, const struct apus_dp_tx *tx,

@@ -35,7 +35,7 @@ static inline int64_t random_below(uint64_t *state, int64_t bound)
 /** A host's connection to a network. The table in scene.c describes the fields, which are all int64_t. */
 struct link {
 	int64_t up_bps, down_bps, queue_bytes;
-	int64_t uplink_bps, uplink_queue_bytes;
+	int64_t uplink_bps, uplink_queue_bytes, has_codel;
 	int64_t police_bps, multicast_bps, burst_bytes;
 	int64_t delay_ns; /* a packet takes the longer delay of its two links */
 	int64_t jitter_ns, late_ns;

@@ -61,6 +61,8 @@ static const struct key {
 	 "bits a second of a bottleneck for what it sends; 0: none"},
 	{"up_queue", AT(link.uplink_queue_bytes), LINKS, "30k", 0, 1000000000,
 	 "bytes that this bottleneck queues"},
+	{"codel", AT(link.has_codel), LINKS, "0", 0, 1,
+	 "the queues of link and up drop packets as fq_codel does"},
 	{"police", AT(link.police_bps), LINKS, "0", 0, NEVER,
 	 "bits a second that a policer lets through to it; 0: all"},
 	{"police_multicast", AT(link.multicast_bps), LINKS, "0", 0, NEVER,

@@ -121,7 +121,8 @@ struct apus_dp_udp_lane {
 	uint32_t buffer_bytes;           /* as set */
 	/* See short_queue.c. Bytes are those that the kernel charges. */
 	struct apus_dp_udp_drain {
-		uint32_t limit_bytes;  /* 0: not measured yet */
+		uint32_t limit_bytes;  /* 0: no large sample has left yet */
+		uint32_t least_bytes;  /* its floor; 0: not measured yet */
 		uint32_t turn_bytes;   /* to send at a time; 0: any */
 		uint32_t queued_bytes; /* at the latest look; 0: the caller did not have to pause */
 		struct apus_mono looked_at;
@@ -153,6 +154,9 @@ struct apus_dp_udp {
 	bool has_warned_of_busy_poll;
 	uint32_t lane_count;
 	struct apus_dp_udp_lane lanes[APUS_DP_UDP_LANE_MAX];
+	struct {
+		struct apus_mono looked_at, short_at;
+	} shared; /* the queue of socket 0; see short_queue.c */
 
 	struct apus_dp_udp_pool pool;
 	struct apus_dp_udp_rest rest;

@@ -13,8 +13,16 @@ static inline bool apus_dp_is_spread(const struct apus_dp_writer *w,
 	       d->rules < APUS_DP_RULES_STANDARD && !w->worker->config.pace_bytes;
 }
 
-/** Notes a write, before a subflow with any rules gets its span. The writer has had large samples. */
-void apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+/** True if whole samples too wait for the host's queue: a drop there is final, and the history keeps them. */
+static inline bool apus_dp_spread_keeps_whole(const struct apus_dp_writer *w,
+					      const struct apus_dp_destination *d)
+{
+	return d->best_effort && !w->cache.limits.depth && apus_dp_writer_has_large(w);
+}
+
+/** Notes a write, before a subflow with any rules gets its span. The writer has had large samples.
+ *  Returns true if the span has to queue for its path, which then checks the host's queue. */
+bool apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_destination *d,
 			       const struct apus_dp_span *span, struct apus_mono now);
 /** True if the subflow may begin a turn. Otherwise it may at `spread.paid_until`, or after a report. */
 bool apus_dp_spread_allows(const struct apus_dp_destination *d, struct apus_mono now);

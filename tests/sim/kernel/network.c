@@ -26,6 +26,7 @@ void sim_set_link(struct port *port, struct link link)
 	port->own.bps = link.up_bps;
 	port->uplink.bps = link.uplink_bps ? link.uplink_bps : link.up_bps;
 	port->downlink.bps = link.down_bps;
+	port->own.has_codel = port->uplink.has_codel = link.has_codel;
 }
 
 uint32_t sim_public_ip(int host, int network)
@@ -277,6 +278,10 @@ static void route(struct event *event)
 {
 	struct packet *packet = (struct packet *)event;
 
+	if (packet->is_overdue) {
+		drop(packet, FATE_OVERFLOW);
+		return;
+	}
 	if (packet->host >= 0) {
 		sim_forward(packet);
 		return;

@@ -30,6 +30,7 @@ struct packet {
 	struct address from, to;
 	int network, source, host; /* the sending and the receiving host; -1: not chosen, or none */
 	bool may_fragment, is_late;
+	bool is_overdue;           /* CoDel drops it when it leaves its queue */
 	int64_t frame_bytes;       /* the smallest MTU so far */
 	int64_t waited_ns;         /* in queues */
 	int64_t delay_ns, copy_ns; /* after the last queue; copy_ns is that of a duplicate, or 0 */
@@ -56,6 +57,8 @@ struct queue {
 	struct event event; /* first; fires when `first` has been sent */
 	struct packet *first, *last;
 	int64_t bps, waiting_bytes;
+	bool has_codel;
+	int64_t drop_ns; /* CoDel's next drop; 0: the queue does not stand */
 };
 
 struct policer {

@@ -2,12 +2,32 @@
 /* The queue in front of a link, and the token bucket of a policer; see network.h. */
 #include "tests/sim/kernel/network.h"
 
+#define CODEL_TARGET_NS   (5 * MS)
+#define CODEL_INTERVAL_NS (100 * MS)
+#define CODEL_MTU_BYTES   1538
+
+/* RFC 8289 with the defaults of Linux, but the drops do not become more frequent. */
+static bool codel_drops(struct queue *queue, int64_t waited_ns)
+{
+	if (waited_ns < CODEL_TARGET_NS || queue->waiting_bytes <= CODEL_MTU_BYTES) {
+		queue->drop_ns = 0;
+		return false;
+	}
+	if (!queue->drop_ns)
+		queue->drop_ns = sim_now + CODEL_INTERVAL_NS;
+	if (sim_now < queue->drop_ns)
+		return false;
+	queue->drop_ns = sim_now + CODEL_INTERVAL_NS;
+	return true;
+}
+
 static void start_first(struct queue *queue)
 {
 	struct packet *packet = queue->first;
 
 	queue->waiting_bytes -= sim_wire_bytes(packet);
 	packet->waited_ns += sim_now;
+	packet->is_overdue |= queue->has_codel && codel_drops(queue, packet->waited_ns);
 	sim_schedule(&queue->event, sim_now + sim_wire_bytes(packet) * 8 * SECOND / queue->bps);
 }
 
