@@ -25,6 +25,8 @@
 /* A new participant leaves the network this long, in which it is announced twice. Where the network
  * works, a pair thus needs no further descriptor, and a capture shows its discovery. */
 #define HEAD_START_NS (150 * APUS_NS_PER_MS)
+/* A peer whose announcement has come over the network gets this much longer to answer there. */
+#define ANSWER_NS APUS_NS_PER_SEC
 /* Connections besides two for each known participant; more are hung up on. */
 #define SPARE_CONNECTIONS 256
 #define BACKLOG           1024
@@ -285,10 +287,12 @@ static void call(struct apus_participant *p, const char *name, int *caller)
 	*caller = -1;
 }
 
-static void announce_to_directory(struct apus_participant *p)
+/* Returns true if it has left out a peer that the network may yet reach, which it does if `is_first`. */
+static bool announce_to_directory(struct apus_participant *p, bool is_first)
 {
 	DIR *dir = opendir(p->shm->directory);
 	const struct dirent *entry;
+	bool has_left_out = false;
 	int caller = -1;
 
 	while (dir && (entry = readdir(dir))) {
@@ -301,6 +305,9 @@ static void announce_to_directory(struct apus_participant *p)
 		known = apus_ctl_graph_participant(p->graph, &peer);
 		if (known && apus_ctl_discovery_proved(p->discovery, known))
 			continue;
+		has_left_out |= known && is_first;
+		if (known && is_first)
+			continue;
 		if (!find(p->shm->channel, &peer))
 			call(p, entry->d_name, &caller);
 		to = apus_ctl_channel_addr(&peer);
@@ -311,6 +318,7 @@ static void announce_to_directory(struct apus_participant *p)
 		close(caller);
 	if (dir)
 		closedir(dir);
+	return has_left_out;
 }
 
 /* Each participant listens before it looks, so of two that start together the later finds the other.
@@ -320,7 +328,9 @@ struct apus_mono apus_ctl_channel_poll(struct apus_participant *p, struct apus_m
 	struct apus_ctl_channel *c = p->shm ? p->shm->channel : NULL;
 	/* The listener reports only new connections, since one that lacks a descriptor stays. */
 	struct epoll_event event = {.events = EPOLLIN | EPOLLET};
+	int64_t pause_ns = p->config.announce_period_ns;
 	struct apus_mono due;
+	bool is_first;
 
 	if (!c)
 		return (struct apus_mono){INT64_MAX};
@@ -330,14 +340,16 @@ struct apus_mono apus_ctl_channel_poll(struct apus_participant *p, struct apus_m
 	due = apus_mono_add(c->due, apus_ctl_discovery_backoff_ns(p->discovery, now));
 	if (apus_mono_before(now, due))
 		return due;
-	if (!c->is_listening)
+	is_first = !c->is_listening;
+	if (is_first)
 		c->is_listening = listen(c->listener, BACKLOG) == 0 &&
 				  epoll_ctl(c->epoll, EPOLL_CTL_ADD, c->listener, &event) == 0;
 	if (c->is_listening) {
 		accept_all(p);
-		announce_to_directory(p);
+		if (announce_to_directory(p, is_first) && pause_ns > ANSWER_NS)
+			pause_ns = ANSWER_NS;
 	}
-	c->due = apus_mono_add(now, p->config.announce_period_ns);
+	c->due = apus_mono_add(now, pause_ns);
 	return c->due;
 }
 

@@ -51,6 +51,14 @@ static bool was_never_told(const struct apus_dp_writer *w, apus_seq base)
 	       (base < w->seq.first || base > w->seq.last + 1);
 }
 
+/* The kernel vouches for the peer of a Unix socket. One direction may use that, and the other the network. */
+static bool is_from_reader(const struct apus_dp_writer_state *s, const struct apus_dp_addr *from)
+{
+	return from->family == AF_UNIX || s->net.addr.family == AF_UNIX ||
+	       apus_dp_addr_same_host(from, &s->net.addr) ||
+	       apus_dp_addr_same_host(from, &s->match->metatraffic);
+}
+
 /* Has an awaited reader answered? */
 static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			 const struct apus_wire_acknack *a, const struct apus_dp_addr *from)
@@ -71,8 +79,7 @@ static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_s
 	/* Only a challenge made for this address shows by itself that the reader is there. */
 	if ((a->set.base >= w->seq.first ||
 	     s->net.proof.challenge != apus_dp_writer_challenge(w, s)) &&
-	    (!from || !(apus_dp_addr_same_host(from, &s->net.addr) ||
-			apus_dp_addr_same_host(from, &s->match->metatraffic))))
+	    (!from || !is_from_reader(s, from)))
 		return false;
 	s->net.proof.validated = s->net.addr;
 	return true;
