@@ -4,6 +4,7 @@
  * made of shared memory, which needs no NIC and no privilege. For a NIC, only dpdk.port changes.
  */
 #include <apus/apus.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -76,11 +77,24 @@ static int subscribe(struct apus_participant *participant)
 	return rc < 0 ? rc : 0;
 }
 
+/* When one end of a memif closes, DPDK's driver unmaps the rings at the other end, even under a thread that is polling
+ * them. So the client stops itself when it is done, and does not run again. A NIC needs none of this. */
+static int end_both(struct apus_participant *server, pid_t client)
+{
+	int status;
+	const bool is_done = waitpid(client, &status, WUNTRACED) == client && WIFSTOPPED(status);
+
+	apus_participant_destroy(server);
+	if (is_done && kill(client, SIGKILL) == 0)
+		waitpid(client, NULL, 0);
+	return !is_done;
+}
+
 int main(void)
 {
 	const pid_t cable = getpid();
 	struct apus_participant *participant = NULL;
-	int ready[2], status = 0, rc;
+	int ready[2], rc;
 	pid_t client;
 
 	if (pipe(ready) != 0)
@@ -99,7 +113,6 @@ int main(void)
 	if (rc != 0)
 		(void)fprintf(stderr, "memif: %s\n", apus_strerror(rc));
 	if (client > 0)
-		waitpid(client, &status, 0);
-	apus_participant_destroy(participant);
-	return rc != 0 || status != 0;
+		return end_both(participant, client) != 0 || rc != 0;
+	return rc != 0 || raise(SIGSTOP) != 0;
 }
