@@ -9,10 +9,58 @@
 
 /* ---- matches -------------------------------------------------------------------------------- */
 
+/* Stores and the readers that merge their samples have their own positions. Discovery wants its records again. */
+static bool remembers(const struct apus_dp_reader_state *s)
+{
+	const struct apus_dp_reader *r = s->reader;
+
+	return s->reliable && r->topic && r->config.type && !r->defers_acks &&
+	       !r->durable.resumes && !s->durable.is_feed && !s->durable.is_stream;
+}
+
+static void forget_ended(struct apus_dp_reader *r, uint32_t idx)
+{
+	memmove(r->ended + idx, r->ended + idx + 1, (--r->ended_count - idx) * sizeof(*r->ended));
+}
+
+static void remember(const struct apus_dp_reader_state *s)
+{
+	const struct apus_dp_window *w = &s->net.window;
+	struct apus_dp_reader *r = s->reader;
+
+	if (!remembers(s) || s->net.is_deleted || w->delivered_end == 1 || w->start_movable)
+		return;
+	if (r->ended_count == r->match_capacity + APUS_DP_ENDED_SPARE)
+		forget_ended(r, 0);
+	r->ended[r->ended_count++] = (struct apus_dp_ended_match){s->guid, w->delivered_end};
+}
+
+/* Continues behind an earlier match of the same writer. A history of last values is wanted again, because it makes
+ * the writer's instances alive. */
+static void resume(struct apus_dp_reader_state *s, const struct apus_dp_writer_match *m)
+{
+	struct apus_dp_reader *r = s->reader;
+	const bool has_last_values =
+		m->transient_local && (s->replaces || !r->config.inbox.history.keep_all);
+	uint32_t idx = 0;
+
+	while (idx < r->ended_count && !apus_guid_equal(&r->ended[idx].writer, &s->guid))
+		idx++;
+	if (idx == r->ended_count)
+		return;
+	if (s->reliable && !has_last_values && !m->shm && !m->local) {
+		apus_dp_window_go_back(&s->net.window, r->ended[idx].next);
+		s->net.is_resumed = true;
+		s->net.tallies.matched.ns = 0; /* the writer's count includes the earlier match */
+	}
+	forget_ended(r, idx);
+}
+
 static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 
+	remember(s);
 	s->durable.is_ending = true;
 	if (s->order.first)
 		apus_dp_order_flush(s, now);
@@ -73,6 +121,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
 	s->net.tallies.matched = published;
 	s->net.spooled_from = r->spooled_from;
+	resume(s, m);
 	APUS_LIST_PUSH(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
 	r->worker->other_matches++;
 	return s;

@@ -122,6 +122,11 @@ static struct apus_dp_free_list lay_out_list(const struct apus_dp_reader *r, voi
 		.budget = r->worker->config.budget};
 }
 
+static size_t ended_capacity(const struct apus_dp_reader *r, uint32_t match_capacity)
+{
+	return r->config.reliable && r->config.type ? match_capacity + APUS_DP_ENDED_SPARE : 0;
+}
+
 /* Returns the memory of the inbox. The parts that an idle reader touches come first. */
 static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, size_t *bytes_out)
 {
@@ -145,6 +150,7 @@ static void *lay_out(struct apus_dp_reader *r, void *base, size_t inbox_bytes, s
 		r, base, &at, r->config.held_max + SPARE_RANGES * n, sizeof(struct apus_dp_range));
 	r->held.range_pool.drop = apus_dp_reader_drop_held;
 	r->held.pool = lay_out_list(r, base, &at, r->config.held_max, sizeof(struct apus_dp_held));
+	r->ended = apus_shm_reserve_part(base, &at, ended_capacity(r, n), sizeof(*r->ended));
 	*bytes_out = at;
 	return inbox;
 }
@@ -290,6 +296,7 @@ void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count)
 	const struct apus_dp_array arrays[] = {
 		{&r->states, n, sizeof(void *), r->states_used, 0},
 		{&r->matches, n, sizeof(void *), r->match_count, 0},
+		APUS_DP_ARRAY(r->ended, ended_capacity(r, n), r->ended_count),
 	};
 
 	if (count <= r->match_capacity || n == r->match_capacity ||

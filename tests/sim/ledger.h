@@ -47,7 +47,9 @@ struct pair {
 	int64_t skipped, skipped_index; /* of the first gap among the samples of the match */
 	int64_t order_index;            /* one past the latest index received */
 	struct side at_writer, at_reader;
-	_Atomic int64_t rewinds; /* each new match at the reader may go back once */
+	_Atomic int64_t rewinds; /* each new match that may repeat samples can go back once */
+	_Atomic int64_t
+		denied; /* numbers that late HEARTBEATs to a group have made the reader want again */
 	_Atomic int64_t resumed_count,
 		resumed_index; /* of the samples written and received in a new match */
 	_Atomic int64_t

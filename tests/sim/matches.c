@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Enters in the ledger when a match ends and begins again. The matched status names only the last
+ * Enters in the ledger when a match ends and begins again, and when a HEARTBEAT takes a reader back. The matched status names only the last
  * endpoint of several, and comes late, so the linker passes the workers' changes through here.
  */
 #include "dataplane/reader/internal.h"
@@ -9,6 +9,9 @@
 
 void __real_apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono at);
 void __real_apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono at);
+void __real_apus_dp_reader_heartbeat(struct apus_dp_reader_state *s,
+				     const struct apus_wire_heartbeat *heartbeat,
+				     struct apus_mono at);
 
 static const struct item *find_item(enum kind kind, const struct apus_guid *guid)
 {
@@ -40,7 +43,8 @@ static void follow(const struct item *w, const struct item *r, struct side *side
 	pair->resumed_count = 0;
 	if (side != &pair->at_reader)
 		return;
-	pair->rewinds += id != 0;
+	/* A reliable reader continues where it was, unless it gets a history of last values. */
+	pair->rewinds += id && (!r->reliable || (r->durable && (w->depth || r->depth)));
 	EACH_OF (w->parent, WRITER, standby)
 		if (w->exclusive && standby != w && standby->strength <= w->strength)
 			pair_of(standby, r)->failover_index = record_of(standby)->begun;
@@ -89,4 +93,20 @@ void __wrap_apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono
 	follow_reader(reader);
 	__real_apus_dp_reader_adopt(reader, at);
 	follow_reader(reader);
+}
+
+void __wrap_apus_dp_reader_heartbeat(struct apus_dp_reader_state *s,
+				     const struct apus_wire_heartbeat *heartbeat,
+				     struct apus_mono at)
+{
+	const apus_seq next = s->net.window.next;
+	const struct item *w, *r;
+
+	__real_apus_dp_reader_heartbeat(s, heartbeat, at);
+	if (s->net.window.next >= next)
+		return;
+	w = find_item(WRITER, &s->guid);
+	r = find_item(READER, &s->reader->config.guid);
+	if (w && r && uses_multicast(w))
+		pair_of(w, r)->denied += next - s->net.window.next;
 }

@@ -10,7 +10,8 @@ if have_security
     dependencies: security_deps, link_args: ['-Wl,--wrap=dlopen', '-Wl,--wrap=dlsym'])
 endif
 sim_scenes = declare_dependency(dependencies: [sim_security, apus_internal_dep],
-  link_args: ['-Wl,--wrap=apus_dp_writer_create', '-Wl,--wrap=apus_dp_writer_adopt', '-Wl,--wrap=apus_dp_reader_adopt'],
+  link_args: ['-Wl,--wrap=apus_dp_writer_create', '-Wl,--wrap=apus_dp_writer_adopt', '-Wl,--wrap=apus_dp_reader_adopt',
+    '-Wl,--wrap=apus_dp_reader_heartbeat'],
   link_whole: static_library('sim_scenes',
     'checks/checks.c', 'checks/cost.c', 'checks/deadlines.c', 'checks/progress.c', 'checks/promises.c', 'checks/report.c',
     'checks/safety.c', 'checks/share.c', 'common.c', 'draw.c', 'draw_network.c', 'first_seq.c', 'ledger.c', 'links.c',

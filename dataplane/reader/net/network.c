@@ -323,6 +323,19 @@ static bool precedes_share(const struct apus_dp_reader_state *s,
 	       !s->reader->config.sink && apus_wire_peer_is_apus(&s->peer);
 }
 
+/* The first HEARTBEAT of a resumed match. What is gone by now was written for no match. A writer that is behind the
+ * reader has begun anew with the same GUID, which a writer of Apus never does. */
+static void check_resumption(struct apus_dp_reader_state *s,
+			     const struct apus_wire_heartbeat *heartbeat)
+{
+	struct apus_dp_window *w = &s->net.window;
+
+	if (heartbeat->last < w->jump_end - 1 && !apus_wire_peer_is_apus(&s->peer))
+		apus_dp_window_go_back(w, 1);
+	else
+		apus_dp_window_skip(w, 1, heartbeat->first, APUS_DP_RANGE_IRRELEVANT);
+}
+
 void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 			      const struct apus_wire_heartbeat *heartbeat, struct apus_mono now)
 {
@@ -343,6 +356,8 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		return;
 	if (APUS_INVARIANTS)
 		apus_dp_reader_check_invariants(state);
+	if (!w->heartbeat_seen && state->net.is_resumed)
+		check_resumption(state, heartbeat);
 	if (!w->heartbeat_seen)
 		state->net.shared_after = heartbeat->last;
 	if ((ask_at = apus_dp_window_heartbeat(w, heartbeat->first, heartbeat->last, now)).ns) {

@@ -221,9 +221,8 @@ static struct range accountable(const struct item *writer, const struct item *re
 			      (begun + extra_seqs(writer)) * (1 + pair->at_reader.ends)};
 
 	/* A late HEARTBEAT to the group can take a reader back behind a loss; see reliability.md. */
-	if (reader->reliable && uses_multicast(writer) &&
-	    (node_of(writer)->vendor || node_of(reader)->vendor))
-		count.most += begun;
+	if (node_of(writer)->vendor || node_of(reader)->vendor)
+		count.most += pair->denied;
 	/* A last-value reader may show each value again, whenever its filter or the owner changes. */
 	if (reader->last_value && (reader->exclusive || reader->refilter != NEVER))
 		count.most += pair->received +
