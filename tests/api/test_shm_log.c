@@ -66,6 +66,7 @@ static struct subscriber subscribe(uint32_t low, uint32_t width, bool is_reliabl
 	q.reliability = is_reliable ? APUS_RELIABLE : APUS_BEST_EFFORT;
 	q.durability = is_durable ? APUS_TRANSIENT_LOCAL : APUS_VOLATILE;
 	q.history = APUS_KEEP_ALL;
+	q.max_samples_per_instance = 1024; /* a longer history would get a longer log */
 	assert_int_equal(apus_reader_new(pair.r, &o, &s.reader), 0);
 	return s;
 }

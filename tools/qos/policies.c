@@ -241,8 +241,10 @@ const char *policies_complete_limits(struct policies *p, bool is_writer, bool is
 		p->of[MAX_SAMPLES] = tree_format("%lld", all);
 	if (limit_of(p, MAX_SAMPLES) && !each)
 		p->of[MAX_PER_INSTANCE] = p->of[MAX_SAMPLES];
-	/* The history of a transient-local writer grows. */
+	/* The histories of a transient-local writer and of a best-effort reader grow. */
 	if (limit_of(p, MAX_SAMPLES) ||
+	    (!is_writer && !each &&
+	     (!p->of[RELIABILITY] || strcmp(p->of[RELIABILITY], "reliable") != 0)) ||
 	    (is_writer && durability && strcmp(durability, "transient_local") == 0))
 		return NULL;
 	return tree_format("%lld", each > KEEP_ALL_SAMPLES ? each : KEEP_ALL_SAMPLES);

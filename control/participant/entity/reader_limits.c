@@ -93,9 +93,10 @@ uint32_t apus_ctl_reader_value_bytes(const struct apus_participant *p,
 }
 
 static bool keeps_all_within_budget(const struct apus_participant *p,
-				    const struct apus_reader_options *o)
+				    const struct apus_reader_options *o, bool is_reliable)
 {
-	return p->config.reader_has_ros_rules && !(o->qos && o->qos->max_samples_per_instance) &&
+	return (p->config.reader_has_ros_rules || !is_reliable) &&
+	       !(o->qos && o->qos->max_samples_per_instance) &&
 	       !apus_ctl_config_is_set(&p->config, &p->config.history_samples_per_instance);
 }
 
@@ -120,12 +121,13 @@ void apus_ctl_reader_limits(struct apus_participant *p, const struct apus_reader
 		unset_sample_bytes(c);
 	if (!c->reliable || c->grows & (APUS_GROWS_SAMPLES | APUS_GROWS_SAMPLE_BYTES))
 		c->held_max = smaller(c->held_max, HELD_FIRST);
-	/* By default a KEEP_ALL history keeps its length, which is its flow control. */
+	/* By default a reliable KEEP_ALL history keeps its length, which is its flow control. */
 	if (c->grows & APUS_GROWS_SAMPLES && !h->keep_all)
 		h->max_samples =
 			larger(h->max_samples,
 			       smaller((uint64_t)h->depth * h->instances.capacity, SAMPLES_MAX));
-	if (c->grows & APUS_GROWS_SAMPLES && h->keep_all && keeps_all_within_budget(p, o)) {
+	if (c->grows & APUS_GROWS_SAMPLES && h->keep_all &&
+	    keeps_all_within_budget(p, o, c->reliable)) {
 		h->max_samples = h->max_samples_per_instance = SAMPLES_MAX;
 		c->backlog_budget = &p->backlog_budget;
 	}

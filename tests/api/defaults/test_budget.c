@@ -2,9 +2,11 @@
 /*
  * Goal: a participant that has reached its memory budget recovers once the application has taken
  * its samples. Method: a reader fills a small budget on each route. The writers declare their limits,
- * so that they are not charged.
+ * so that they are not charged. A best-effort KEEP_ALL reader grows, but only within its share.
  */
 #include "tests/api/defaults/support.h"
+
+#include "control/participant/core/participant.h"
 
 #define IMAGE_BYTES 100000
 #define KEYS        5000
@@ -150,12 +152,66 @@ static void test_a_reader_gets_the_memory_of_a_writer(void **state)
 	route_close(&p);
 }
 
+static struct stream open_best_effort(const struct route_pair *p, const char *topic,
+				      const struct apus_type *type)
+{
+	struct apus_qos qos;
+	struct stream s;
+
+	apus_qos_reader_default(&qos);
+	qos.history = APUS_KEEP_ALL;
+	s = (struct stream){.r = make_reader(p, topic, type, qos),
+			    .w = make_writer(p->w, topic, type, qos)};
+	route_match(p, s.w, 1, s.r, 1);
+	return s;
+}
+
+/* One instance has all samples. Each is awaited, so that the way loses none. */
+static void test_a_best_effort_reader_keeps_all(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct route_pair p;
+		struct stream s;
+
+		open_pair(&p, route);
+		s = open_best_effort(&p, "Orders", &order_type);
+		for (; s.written < 3000; s.written++) {
+			put(s.w, s.written);
+			AWAIT((route_poll(&p),
+			       route_reader_stat(s.r, "reader.received") > s.written));
+		}
+		take_all(&s);
+		assert_int_equal(s.received, s.written);
+		route_close(&p);
+	}
+}
+
+static void test_unread_best_effort_readers_leave_most_of_the_budget(void **state)
+{
+	static const char *const topics[] = {"First", "Second", "Third"};
+	struct route_pair p;
+
+	begin_logging(state);
+	open_pair(&p, ROUTE_UDP);
+	for (int i = 0; i < 3; i++) {
+		struct stream s = open_best_effort(&p, topics[i], &image_type);
+
+		fill_budget(&p, &s);
+	}
+	assert_in_range(apus_counter_get(&p.r->budget.used_bytes), 2 << 20, 4 << 20);
+	assert_int_equal(times_logged("out of memory"), 3);
+	route_close(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_reader_accepts_new_keys_again),
 		cmocka_unit_test(test_a_reader_gets_the_memory_of_another),
 		cmocka_unit_test(test_a_reader_gets_the_memory_of_a_writer),
+		cmocka_unit_test(test_a_best_effort_reader_keeps_all),
+		cmocka_unit_test(test_unread_best_effort_readers_leave_most_of_the_budget),
 	};
 
 	return cmocka_run_group_tests(tests, begin_logging, NULL);
