@@ -389,7 +389,7 @@ __attribute__((constructor)) static void log_init(void)
 
 /* A program that exits without destroying its participant still gets its warnings on stderr. The
  * state of an application's handler may be gone by now, so that handler is not called. */
-__attribute__((destructor)) static void log_fini(void)
+__attribute__((destructor(102))) static void log_fini(void)
 {
 	if (pthread_mutex_trylock(&delivery_lock) != 0)
 		return;

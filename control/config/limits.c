@@ -351,9 +351,10 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "a whole history behind counts the samples as lost."),
 	SWITCH("reader.ros_rules", "off", reader_has_ros_rules,
 	       "As in ROS, KEEP_ALL readers grow within the budget, and deadlines outlive writers."),
-	DURATION("writer.linger", "500ms", "0ns…inf", 0, APUS_INFINITE_NS, linger_ns,
-		 "Longest time that `exit()`, or deleting a writer or its participant, waits for "
-		 "acknowledgements. It also limits a flush."),
+	DURATION(
+		"writer.linger", "500ms", "0ns…inf", 0, APUS_INFINITE_NS, linger_ns,
+		"How long a deletion or `exit()` waits for readers that make no progress. Only if this "
+		"is set does it also limit the wait for those that do. It limits a flush too."),
 	SWITCH("dispose_on_delete", "off", dispose_on_delete,
 	       "Deleting a writer with autodispose disposes its instances, also in stores. Readers "
 	       "assume the same of Cyclone DDS's writers. See docs/reference/qos.md."),

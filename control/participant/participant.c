@@ -132,6 +132,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.demote_ns = is_control ? 0 : p->config.demote_ns,
 		.fragment_bytes = apus_ctl_mtu_fragment_bytes(p, is_control),
 		.linger_ns = p->config.linger_ns,
+		.linger_is_limit = apus_ctl_config_is_set(&p->config, &p->config.linger_ns),
 		.keeps_for_demoted = !apus_ctl_config_is_set(&p->config, &p->config.demote_ns),
 		.pace_bytes =
 			p->config.pace_bytes == APUS_CTL_AUTO ? 0 : (uint32_t)p->config.pace_bytes,
@@ -552,6 +553,12 @@ static void control_round(struct apus_participant *p)
 	int work;
 
 	pthread_mutex_lock(&p->lock);
+	if (p->is_exiting) {
+		/* Relaxed: this thread reads it next. */
+		atomic_store_explicit(&whole_of(p)->stop, true, memory_order_relaxed);
+		pthread_mutex_unlock(&p->lock);
+		return;
+	}
 	apus_dp_worker_take_turn(p->control);
 	now = p->builtin->round_began = apus_mono_now();
 	/* A new match of a best-effort reader is published at once. Its writer has been acknowledged,
@@ -670,6 +677,34 @@ static void stop_control(struct apus_participant *p)
 	whole_of(p)->thread_started = false;
 }
 
+/* Says goodbye. Needs the participant's lock, and the control thread must announce nothing afterwards. */
+static void depart(struct apus_participant *p)
+{
+	/* The disposals of the writers, which wait in a batch, name their last samples. */
+	apus_ctl_domain_send_records(p, true);
+	if (p->is_exiting) /* the readers that remain count as dead */
+		apus_ctl_domain_send_records(p, false);
+	apus_dp_worker_take_turn(p->control);
+	apus_ctl_bundle_set_backoff(p, 0);
+	if (p->security)
+		apus_ctl_security_depart(p);
+	apus_ctl_discovery_depart(p->discovery);
+	apus_dp_worker_end_turn(p->control);
+}
+
+/* A signal handler may call exit() while its thread holds the lock. Peers then wait for the lease. */
+static void depart_at_exit(struct apus_dp_worker *worker)
+{
+	struct apus_participant *p = worker->config.control_user;
+
+	if (worker != p->workers[0] || apus_biased_lock_is_held(&p->control->turn.lock) ||
+	    !apus_ctl_domain_lock_within(p, APUS_NS_PER_SEC))
+		return;
+	p->is_exiting = true;
+	depart(p);
+	pthread_mutex_unlock(&p->lock);
+}
+
 /* --- create and destroy -------------------------------------------------------------------------- */
 
 /* Descriptors that a participant with many endpoints may come to have. */
@@ -773,7 +808,7 @@ static int open_parts(struct apus_participant *p, char *why, size_t why_bytes)
 	if (rc == 0)
 		rc = announce_and_start(p, why, why_bytes);
 	for (uint32_t i = 0; rc == 0 && i < p->worker_count; i++)
-		apus_dp_worker_flush_at_exit(p->workers[i], true);
+		apus_dp_worker_flush_at_exit(p->workers[i], depart_at_exit);
 	return rc;
 }
 
@@ -782,7 +817,7 @@ static void close_parts(struct apus_participant *p)
 	stop_control(p);
 	apus_ctl_domain_stats_close(p);
 	for (uint32_t i = 0; i < p->worker_count; i++) {
-		apus_dp_worker_flush_at_exit(p->workers[i], false);
+		apus_dp_worker_flush_at_exit(p->workers[i], NULL);
 		apus_dp_worker_stop(p->workers[i]);
 		apus_dp_worker_end_waits(p->workers[i]);
 	}
@@ -901,6 +936,7 @@ int apus_participant_create(const struct apus_config *config,
 int apus_participant_destroy(struct apus_participant *participant)
 {
 	APUS_DEFER_CANCEL;
+	char topic[APUS_WIRE_NAME_BYTES + 1] = "";
 
 	if (!participant)
 		return 0;
@@ -909,23 +945,21 @@ int apus_participant_destroy(struct apus_participant *participant)
 	if (apus_ctl_domain_is_calling(participant))
 		return APUS_EDEADLK;
 	apus_ctl_backlog_drain(participant); /* readers ignore a writer that has ended */
-	apus_ctl_domain_delete_entities(participant);
+	apus_ctl_domain_delete_entities(participant, topic);
 	for (uint32_t i = 0; i < participant->worker_count; i++)
 		while (participant->workers[i]->plain_ports)
 			apus_udp_close(participant->workers[i]->plain_ports);
 	stop_control(participant);
 	pthread_mutex_lock(&participant->lock);
-	/* The disposals of the writers, which wait in a batch, name their last samples. */
-	apus_ctl_domain_send_records(participant, true);
-	apus_dp_worker_take_turn(participant->control);
-	apus_ctl_bundle_set_backoff(participant, 0);
-	if (participant->security)
-		apus_ctl_security_depart(participant);
-	apus_ctl_discovery_depart(participant->discovery);
-	apus_dp_worker_end_turn(participant->control);
+	depart(participant);
 	pthread_mutex_unlock(&participant->lock);
 	close_parts(participant);
-	return 0;
+	if (!topic[0])
+		return 0;
+	return apus_fail(
+		APUS_ELOST,
+		"writer \"%s\" has given up on samples that a reader still lacked; call apus_writer_wait_acked() first, or raise writer.linger",
+		topic);
 }
 
 uint32_t apus_participant_worker_count(const struct apus_participant *participant)

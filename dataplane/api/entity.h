@@ -101,8 +101,9 @@ struct apus_writer {
 	struct apus_ctl_received *received;  /* of a feed's reader, or NULL; under control's lock */
 	struct apus_ctl_answers *answers;    /* NULL unless it has a stream; under control's lock */
 	struct apus_dp_lent_sequences
-		*lent;                /* loan_max, if its type has sequences; under the turn */
-	uint32_t lent_idx;            /* the record that was used last; under the turn */
+		*lent;     /* loan_max, if its type has sequences; under the turn */
+	uint32_t lent_idx; /* the record that was used last; under the turn */
+	void (*_Atomic before_show)(struct apus_writer *writer); /* see apus_dp_writer_show() */
 	uint64_t introduced;          /* so many matches know it; under control's lock */
 	struct apus_wall latest_time; /* from the clock, with orders_by_source; under the turn */
 	struct apus_lock fill_lock;   /* of a write that fills its slot without the worker lock */
@@ -170,6 +171,15 @@ bool apus_dp_extend_arena(struct apus_dp_take *take, uint32_t payload_bytes);
 void apus_dp_free_spare_arenas(struct apus_reader *r);
 void apus_dp_note_arena_use(struct apus_reader *r, uint32_t bytes);
 
+/** How often this process image has been forked from one that used Apus; set by an atfork handler. */
+extern uint32_t apus_dp_fork_count __attribute__((visibility("hidden")));
+
+/** False in a child of the process that made the handle: there it is dead. */
+static inline bool apus_dp_alive(uint32_t fork_count)
+{
+	return APUS_LIKELY(fork_count == apus_dp_fork_count);
+}
+
 /** Every call that writes a change begins with this, without the worker lock: the
  *  first one gives the writer's idle matches their route. */
 static APUS_ALWAYS_INLINE void apus_dp_before_write(struct apus_writer *w)
@@ -187,6 +197,18 @@ static APUS_ALWAYS_INLINE bool apus_dp_has_before_write(const struct apus_writer
 {
 	/* Acquire: as above. */
 	return atomic_load_explicit(&w->before_write, memory_order_acquire) != NULL;
+}
+
+/** Precedes a call that shows a writer's matches, without any lock. The first one has the readers of idle matches map
+ *  their logs, because the application may write and crash as soon as it has seen them. */
+static inline void apus_dp_writer_show(const struct apus_writer *w)
+{
+	/* Acquire: pairs with the release in control/participant/shm/idle.c. */
+	void (*prepare)(struct apus_writer *) =
+		atomic_load_explicit(&w->before_show, memory_order_acquire);
+
+	if (APUS_UNLIKELY(prepare != NULL) && apus_dp_alive(w->fork_count))
+		prepare((struct apus_writer *)w);
 }
 
 /** Begins a wait for the writer's acknowledgements or room, or for the control plane. */
@@ -237,15 +259,6 @@ static inline struct apus_mono apus_dp_access_time(const struct apus_dp_reader *
 	return r->inbox.history.instances.clock;
 }
 
-/** How often this process image has been forked from one that used Apus; set by an atfork handler. */
-extern uint32_t apus_dp_fork_count __attribute__((visibility("hidden")));
-
-/** False in a child of the process that made the handle: there it is dead. */
-static inline bool apus_dp_alive(uint32_t fork_count)
-{
-	return APUS_LIKELY(fork_count == apus_dp_fork_count);
-}
-
 /** api/status.c: take the worker lock, and finish the endpoint's work in slices, with the scan of its
  *  deadlines. Other threads get the lock between the slices. Both return the time that they reach. */
 struct apus_mono apus_dp_writer_lock_current(struct apus_writer *writer);
@@ -274,8 +287,13 @@ int apus_dp_acquire_slot(struct apus_writer *w, uint32_t payload_bytes);
 /** api/loan.c: completes the payload around a loaned sample. Returns its slot, which is no longer on
  *  loan, or an error; APUS_ENOTSUP if the sample must be copied. Needs the worker lock. */
 int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *payload_bytes_out);
-/** api/writer_wait.c: sends what a writer holds, and waits (worker/ending.h). A flush has its own deadline. No lock held. */
-void apus_dp_end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apus_mono deadline);
+/** api/writer_wait.c: sends what a writer that is being deleted holds, and waits (worker/ending.h). Its readers' progress
+ *  moves the deadline. Returns true if one of them loses samples. No lock held. */
+bool apus_dp_end_writer(struct apus_writer *w, struct apus_mono *deadline);
+/** api/writer_wait.c: for such a writer that has found no room by the deadline. Returns true if its readers' progress
+ *  has moved the deadline into the future. No lock held. */
+bool apus_dp_extend_linger(struct apus_writer *w, struct apus_mono began,
+			   struct apus_mono *deadline);
 /** api/writer_wait.c: the part of apus_writer_wait_matched() that waits for the count. No lock held. */
 int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline);
 /** api/writer_wait.c: returns APUS_EINVAL, with its sentence. */

@@ -148,6 +148,7 @@ int apus_writer_matched_status(struct apus_writer *writer, struct apus_observer 
 			       struct apus_matched_status *status_out)
 {
 	CHECK(writer, status_out);
+	apus_dp_writer_show(writer);
 	return report_matched(&writer->board, observer, status_out);
 }
 

@@ -233,15 +233,18 @@ static bool pause_locked(void *wait, struct apus_mono until)
 	return true;
 }
 
-void apus_dp_end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apus_mono deadline)
+/* Returns as apus_dp_end(). A flush has its own deadline. */
+static int end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apus_mono *deadline)
 {
 	struct apus_dp_wait wait = apus_dp_writer_wait(w);
 	struct apus_dp_ending e = {
-		kind, w->worker, w->dp, .deadline = deadline, .pause = pause_locked, .user = &wait};
-	bool has_warned;
+		kind,         w->worker, w->dp, .deadline = *deadline, .pause = pause_locked,
+		.user = &wait};
+	int warned;
 
 	apus_dp_worker_take_data_turn(w->worker);
 	e.began = apus_mono_now();
+	e.limit = apus_dp_blocking_end(APUS_INFINITE_NS, e.began);
 	if (kind == APUS_DP_FLUSH)
 		e.deadline = apus_dp_blocking_end(
 			MIN(w->max_blocking_ns, w->worker->config.linger_ns), e.began);
@@ -249,10 +252,69 @@ void apus_dp_end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apu
 		apus_dp_writer_close_batch(w->dp, e.began);
 	apus_dp_writer_release(w->dp, e.began);
 	e.last = kind == APUS_DP_FLUSH ? w->dp->seq.handed : w->dp->seq.last;
-	has_warned = apus_dp_end(&e);
+	warned = apus_dp_end(&e);
 	apus_dp_worker_end_turn(w->worker);
-	if (has_warned) /* the process may end with _exit() next */
+	deadline->ns = MAX(deadline->ns, e.extended.ns);
+	if (warned) /* the process may end with _exit() next */
 		apus_log_flush_to_stderr();
+	return warned;
+}
+
+bool apus_dp_end_writer(struct apus_writer *w, struct apus_mono *deadline)
+{
+	return end_writer(w, APUS_DP_DELETION, deadline) & APUS_DP_REST_LOST;
+}
+
+/* Needs the worker lock. */
+static struct apus_mono progress_deadline(struct apus_writer *w, apus_seq last,
+					  struct apus_mono began)
+{
+	const struct apus_dp_ending e = {APUS_DP_DELETION, .last = last, .began = began,
+					 .limit = apus_dp_blocking_end(APUS_INFINITE_NS, began)};
+
+	if (w->dp->readers.shm_count)
+		apus_dp_writer_look_at_shm(w->dp, apus_mono_now());
+	return apus_dp_progress_deadline(w->dp, &e);
+}
+
+bool apus_dp_extend_linger(struct apus_writer *w, struct apus_mono began,
+			   struct apus_mono *deadline)
+{
+	struct apus_mono extended;
+
+	apus_dp_writer_turn(w);
+	extended = progress_deadline(w, INT64_MAX, began);
+	apus_dp_worker_end_turn(w->worker);
+	if (apus_dp_worker_thread || extended.ns <= MAX(deadline->ns, apus_mono_now().ns))
+		return false;
+	*deadline = extended;
+	return true;
+}
+
+int apus_writer_linger(struct apus_writer *writer, int64_t timeout_ns)
+{
+	const struct apus_mono began = apus_mono_now(), deadline = apus_mono_add(began, timeout_ns);
+	struct apus_dp_wait wait;
+	struct apus_mono until;
+	int rc = 0;
+
+	if (!writer)
+		return apus_dp_fail_no_writer();
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	wait = apus_dp_writer_wait(writer);
+	apus_dp_writer_turn(writer);
+	while (rc == 0 &&
+	       apus_mono_before(apus_mono_now(),
+				until = progress_deadline(writer, writer->dp->seq.sent, began))) {
+		rc = check_wait(deadline);
+		if (rc == 0)
+			(void)await_acks(&wait, apus_mono_min(until, deadline));
+	}
+	apus_dp_worker_end_turn(writer->worker);
+	if (rc == APUS_ETIMEDOUT)
+		return apus_fail(rc, "writer \"%s\": a reader is still catching up", writer->topic);
+	return rc == 0 ? 0 : fail_own_thread(writer);
 }
 
 int apus_writer_flush(struct apus_writer *writer)
@@ -264,8 +326,23 @@ int apus_writer_flush(struct apus_writer *writer)
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
 	rc = apus_dp_dequeue_all(writer, (struct apus_mono){0});
-	apus_dp_end_writer(writer, APUS_DP_FLUSH, (struct apus_mono){0});
+	(void)end_writer(writer, APUS_DP_FLUSH, &(struct apus_mono){0});
 	return rc;
+}
+
+/* The matches whose samples outlive this process: not those that have been idle, until their logs are mapped. */
+static uint32_t count_ready(const struct apus_writer *w)
+{
+	uint32_t count = apus_writer_matched(w);
+
+	/* Relaxed, both: numbers to look at. */
+	if (!atomic_load_explicit(&w->idle.promised, memory_order_relaxed))
+		return count;
+	apus_dp_writer_turn(w);
+	count = atomic_load_explicit(&w->dp->readers.matched, memory_order_relaxed) -
+		apus_dp_count_unmapped(w->dp, (struct apus_mono){0});
+	apus_dp_worker_end_turn(w->worker);
+	return count;
 }
 
 int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline)
@@ -277,11 +354,11 @@ int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus
 		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	while (apus_writer_matched(writer) < count && (rc = check_wait(deadline)) == 0)
+	while (count_ready(writer) < count && (rc = check_wait(deadline)) == 0)
 		apus_dp_wait(&wait, deadline);
 	if (rc == APUS_ETIMEDOUT)
 		return apus_fail(rc, "writer \"%s\": %u of %u readers are matched", writer->topic,
-				 apus_writer_matched(writer), count);
+				 count_ready(writer), count);
 	return rc == 0 ? 0 : fail_own_thread(writer);
 }
 

@@ -68,6 +68,7 @@ struct apus_dp_worker_config {
 	int64_t heartbeat_ns;    /* longest heartbeat period of its writers */
 	int64_t demote_ns;       /* silence after which its writers demote a reader; 0: never */
 	int64_t linger_ns;       /* how long exit() waits for acknowledgements */
+	bool linger_is_limit;    /* also for readers that make progress */
 	int64_t spin_ns;         /* how long a wait may poll before it sleeps; see spin.h */
 	bool keeps_for_demoted;  /* KEEP_ALL writers drop nothing for such a reader */
 	uint32_t fragment_bytes; /* payloads above it are cut into pieces of it; multiple of 4 */
@@ -256,7 +257,6 @@ struct apus_dp_worker {
 	} ring_watch;
 	struct apus_dp_worker *exit_next; /* worker/exit.c, under the lock of its list */
 	bool is_exiting;                  /* likewise */
-	_Atomic int64_t logs_moved_ns;    /* when a log of its writers was last offered or mapped */
 
 	/* worker/sleeper.c. Control uses the first two without the lock. */
 	_Atomic uint64_t changes;
@@ -302,13 +302,6 @@ static inline bool apus_dp_worker_is_looping(const struct apus_dp_worker *worker
 {
 	return worker->loop.quick_polls >= APUS_DP_LOOP_POLLS &&
 	       now.ns - worker->loop.polled_at.ns < APUS_DP_PACK_NS;
-}
-
-/** For the control thread, which has offered a log of one of the worker's writers, or seen it mapped. */
-static inline void apus_dp_worker_note_log(struct apus_dp_worker *worker)
-{
-	/* Relaxed: pairs with worker/ending.c, and publishes nothing. */
-	atomic_store_explicit(&worker->logs_moved_ns, apus_mono_now().ns, memory_order_relaxed);
 }
 
 /** The list that has the readers' matches with a writer, among others. */

@@ -33,9 +33,6 @@
 
 #include <string.h>
 
-/* A deletion or exit() waits this long for a peer that maps no further log. */
-#define APUS_DP_ACCEPTANCE_NS (500 * APUS_NS_PER_MS)
-
 struct apus_dp_worker;
 struct apus_dp_reader_state;
 

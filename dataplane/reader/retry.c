@@ -46,8 +46,12 @@ static bool serve(struct apus_dp_reader_state *s, bool spare, bool gathers, stru
 		r->worker->upcalls->retry_local(local, now);
 	} else if (s->shm && s->shm->is_stalled) {
 		promise(s, spare ? apus_dp_reader_room_for(s, now) : 0, now);
-		if (spare)
+		if (spare) {
+			/* A writer that ends must see that a slow application makes progress. */
+			apus_dp_wheel_arm_by(&r->worker->wheel, &r->sweep_timer,
+					     apus_mono_add(now, PROMISE_NS));
 			return r->room.shm_spared = true;
+		}
 		s->shm->is_stalled = false;
 		apus_dp_shm_drain(s, now);
 		if (!s->shm->is_stalled)

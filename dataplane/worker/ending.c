@@ -16,11 +16,15 @@
 /* After a longest wait in vain, flushes wait for no slow reader during so many such times. The flushing thread may
  * be the one that drives that reader. */
 #define IMPATIENT_WAITS 10
+/* A deletion or exit() waits this long for a peer that maps no further log. */
+#define MAPPING_NS (500 * APUS_NS_PER_MS)
+/* The fragments of a large sample count as progress for as long as the sample takes at 10 kB/s. */
+#define SLOWEST_NS_PER_BYTE (100 * APUS_NS_PER_US)
 /* A subflow can catch up without any event that ends a sleep. */
 #define LOOK_NS APUS_NS_PER_MS
 
 struct rest {
-	unsigned left, awaited; /* APUS_DP_REST_… */
+	unsigned left, awaited, loss; /* APUS_DP_REST_… */
 	apus_seq unacked_count;
 };
 
@@ -67,13 +71,39 @@ static void note_subflow(struct rest *rest, const struct apus_dp_writer *w,
 			     now.ns - MAX(st->progress_at.ns, e->began.ns) < patience_ns);
 }
 
+/* A peer maps logs in turn. Its other matches must not hide for ever that it ignores this offer. */
+static int64_t answered_ns(const struct apus_dp_shm_out *end)
+{
+	/* Relaxed, both: they pair with apus_ctl_shm_stamp(), and publish nothing. */
+	const int64_t moved_ns = atomic_load_explicit(end->offers_moved_ns, memory_order_relaxed);
+	const int64_t offered_ns = atomic_load_explicit(&end->offered_ns, memory_order_relaxed);
+
+	return offered_ns ? MIN(moved_ns, offered_ns + STANDSTILL_MAX_NS) : moved_ns;
+}
+
+uint32_t apus_dp_count_unmapped(const struct apus_dp_writer *w, struct apus_mono since)
+{
+	uint32_t count = 0;
+
+	APUS_DP_EACH_MATCH (s, w)
+		count += s->host.shm && s->host.shm->is_unaccepted &&
+			 answered_ns(s->host.shm) > since.ns;
+	return count;
+}
+
+/* A reader that has never answered is not matched. A participant's own readers end with it. */
+static unsigned loss_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return s->match->never_blocks || s->net.awaited ||
+			       apus_prefix_equal(&s->prefix, &w->worker->config.prefix)
+		       ? 0
+		       : APUS_DP_REST_LOST;
+}
+
 static void note_log(struct rest *rest, const struct apus_dp_writer *w,
 		     const struct apus_dp_writer_state *s, const struct apus_dp_ending *e,
 		     struct apus_mono now)
 {
-	/* Relaxed: pairs with apus_dp_worker_note_log(), and publishes nothing. */
-	const int64_t moved_ns =
-		atomic_load_explicit(&w->worker->logs_moved_ns, memory_order_relaxed);
 	struct apus_dp_shm_out *end = s->host.shm;
 	bool moves;
 
@@ -84,11 +114,13 @@ static void note_log(struct rest *rest, const struct apus_dp_writer *w,
 		end->awaited_since = now;
 	}
 	moves = now.ns - end->awaited_since.ns < patience_of(e);
-	if (!end->is_unaccepted)
+	if (!end->is_unaccepted) {
 		note(rest, APUS_DP_REST_UNSENT, moves && holds_up(w, s, e));
-	else
-		note(rest, APUS_DP_REST_UNMAPPED,
-		     e->kind == APUS_DP_FLUSH ? moves : now.ns - moved_ns < APUS_DP_ACCEPTANCE_NS);
+		return;
+	}
+	note(rest, APUS_DP_REST_UNMAPPED,
+	     e->kind == APUS_DP_FLUSH ? moves : now.ns - answered_ns(end) < MAPPING_NS);
+	rest->loss |= loss_for(w, s);
 }
 
 static bool counts(const struct apus_dp_writer_state *s, const struct apus_dp_ending *e)
@@ -96,6 +128,40 @@ static bool counts(const struct apus_dp_writer_state *s, const struct apus_dp_en
 	return e->kind == APUS_DP_FLUSH
 		       ? !s->match->never_blocks
 		       : e->kind != APUS_DP_EXIT || !apus_dp_is_exiting(&s->prefix);
+}
+
+static bool is_queued(const struct apus_dp_writer *w)
+{
+	return w->ring && apus_dp_write_ring_head(w->ring) < w->queued_at_exit;
+}
+
+static int64_t progress_ns(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			   struct apus_mono began)
+{
+	const int64_t sample_ns = w->credit.largest_bytes * SLOWEST_NS_PER_BYTE;
+
+	if (!apus_dp_writer_is_on_network(w, s))
+		return s->acked_at.ns;
+	return MAX(s->acked_at.ns,
+		   MIN(w->routes.destinations[s->destination].subflow.progress_at.ns,
+		       MAX(s->acked_at.ns, began.ns) + sample_ns));
+}
+
+struct apus_mono apus_dp_progress_deadline(const struct apus_dp_writer *w,
+					   const struct apus_dp_ending *e)
+{
+	const apus_seq last = is_queued(w) ? INT64_MAX : e->last;
+	struct apus_mono latest = {0};
+
+	if (w->worker->config.linger_is_limit)
+		return latest;
+	APUS_DP_EACH_MATCH (s, w)
+		if (apus_dp_is_reliable(s) && !s->match->never_blocks && !s->demoted &&
+		    counts(s, e) && apus_dp_writer_acked_by(w, s) < last)
+			latest.ns = MAX(latest.ns, progress_ns(w, s, e->began));
+	return latest.ns
+		       ? apus_mono_min(apus_mono_add(latest, w->worker->config.linger_ns), e->limit)
+		       : latest;
 }
 
 /* Returns what has not left yet, of the samples up to e->last. */
@@ -123,13 +189,14 @@ static struct rest find_rest(const struct apus_dp_writer *w, const struct apus_d
 		     e->kind != APUS_DP_FLUSH && w->seq.last == e->last);
 	if (e->kind == APUS_DP_FLUSH)
 		return rest;
-	if (w->ring && w->ring->is_blocked)
+	if (is_queued(w))
 		note(&rest, APUS_DP_REST_QUEUED, true);
 	APUS_DP_EACH_OWING (s, w) {
 		if (!counts(s, e) || s->acked >= MIN(e->last, w->seq.sent))
 			continue;
 		rest.awaited |= s->demoted ? 0 : APUS_DP_REST_UNACKED;
 		acked = s->match->never_blocks ? acked : MIN(acked, s->acked);
+		rest.loss |= loss_for(w, s);
 	}
 	if (w->service.parked && w->service.parked <= e->last)
 		rest.awaited |= APUS_DP_REST_UNACKED;
@@ -137,6 +204,8 @@ static struct rest find_rest(const struct apus_dp_writer *w, const struct apus_d
 	if (acked < e->last && (!w->cache.limits.depth || w->worker->config.linger_ns))
 		note(&rest, APUS_DP_REST_UNACKED, false);
 	rest.left &= ~APUS_DP_REST_UNSENT; /* those go out in the end, or are unacknowledged too */
+	if (rest.left & (APUS_DP_REST_QUEUED | APUS_DP_REST_IN_SOCKET))
+		rest.loss = APUS_DP_REST_LOST;
 	rest.unacked_count = e->last - acked;
 	return rest;
 }
@@ -163,49 +232,64 @@ void apus_dp_warn_of_rest(const struct apus_dp_writer *w, enum apus_dp_end kind,
 		apus_warn("writer \"%s\"%s%s%s", w->topic, calls[kind], number, cause);
 }
 
-/* Returns what is awaited. The last look, which `is_over` asks for, warns and returns what it has warned of. */
-static unsigned look(struct apus_dp_ending e, bool is_over, struct apus_mono now)
+/* What is still awaited at this time. A job that has just begun would lose all its samples, so a mapping is awaited
+ * without linger too. */
+static unsigned in_time(const struct apus_dp_writer *w, struct apus_dp_ending *e,
+			struct apus_mono now)
 {
-	const struct apus_dp_writer *only = e.writer;
+	struct apus_mono extended;
+
+	if (apus_mono_before(now, e->deadline))
+		return ~0u;
+	if (e->kind == APUS_DP_FLUSH)
+		return 0;
+	extended = apus_dp_progress_deadline(w, e);
+	e->extended.ns = MAX(e->extended.ns, extended.ns);
+	return apus_mono_before(now, extended) ? ~0u : APUS_DP_REST_UNMAPPED;
+}
+
+/* Returns what is awaited. The last look, which `is_over` asks for, warns and returns what it has warned of. */
+static unsigned look(struct apus_dp_ending *e, bool is_over, struct apus_mono now)
+{
 	unsigned found = 0;
 
-	for (uint32_t i = 0; i < (only ? 1 : e.worker->writers.count); i++) {
-		struct apus_dp_writer *w = only ? e.writer : e.worker->writers.at[i].endpoint;
+	for (uint32_t i = 0; i < (e->writer ? 1 : e->worker->writers.count); i++) {
+		struct apus_dp_writer *w =
+			e->writer ? e->writer : e->worker->writers.at[i].endpoint;
 		struct rest rest;
 
-		e.last = only ? e.last : w->seq.at_exit;
-		if (w->readers.shm_count && (e.kind != APUS_DP_FLUSH || now.ns > e.began.ns))
+		e->last = e->writer ? e->last : w->seq.at_exit;
+		if (w->readers.shm_count && (e->kind != APUS_DP_FLUSH || now.ns > e->began.ns))
 			apus_dp_writer_look_at_shm(w, now);
-		if (is_over && e.kind != APUS_DP_FLUSH)
+		if (is_over && e->kind != APUS_DP_FLUSH)
 			apus_dp_writer_send_rest(w, now);
-		apus_dp_worker_hand_over(e.worker, now);
-		rest = find_rest(w, &e, now);
-		if (is_over && rest.left && now.ns - e.began.ns >= patience_of(&e))
-			w->impatient_until = apus_mono_add(now, IMPATIENT_WAITS * patience_of(&e));
+		apus_dp_worker_hand_over(e->worker, now);
+		rest = find_rest(w, e, now);
+		if (is_over && rest.left && now.ns - e->began.ns >= patience_of(e))
+			w->impatient_until = apus_mono_add(now, IMPATIENT_WAITS * patience_of(e));
 		if (!is_over) {
 			if (rest.awaited & APUS_DP_REST_UNACKED)
 				apus_dp_writer_ask_now(w, now);
-			found |= rest.awaited | (rest.left ? APUS_DP_REST_STAYS : 0);
-		} else if (rest.left && w->topic && !(w->warned_calls & 1 << e.kind)) {
-			w->warned_calls |= 1 << e.kind;
-			apus_dp_warn_of_rest(w, e.kind, found = rest.left, rest.unacked_count);
+			found |= (rest.awaited ? rest.awaited & in_time(w, e, now) : 0) |
+				 (rest.left || rest.awaited ? APUS_DP_REST_STAYS : 0);
+		} else if (rest.left && w->topic && !(w->warned_calls & 1 << e->kind)) {
+			w->warned_calls |= 1 << e->kind;
+			apus_dp_warn_of_rest(w, e->kind, rest.left, rest.unacked_count);
+			found |= rest.left | rest.loss;
 		}
 	}
 	return found;
 }
 
-int apus_dp_end(const struct apus_dp_ending *e)
+int apus_dp_end(struct apus_dp_ending *e)
 {
 	for (struct apus_mono now = e->writer ? e->began : apus_mono_now();;
 	     now = apus_mono_now()) {
-		const unsigned found = look(*e, false, now);
-		/* A job that has just begun would lose all its samples, so a mapping is awaited without linger too. */
-		const unsigned mask = apus_mono_before(now, e->deadline) ? ~APUS_DP_REST_STAYS
-				      : e->kind != APUS_DP_FLUSH         ? APUS_DP_REST_UNMAPPED
-									 : 0;
+		const unsigned found = look(e, false, now);
 
-		if (!(found & mask) || (e->kind == APUS_DP_DELETION && apus_dp_worker_thread))
-			return (found || e->kind == APUS_DP_EXIT) && look(*e, true, now);
+		if (!(found & ~APUS_DP_REST_STAYS) ||
+		    (e->kind == APUS_DP_DELETION && apus_dp_worker_thread))
+			return found || e->kind == APUS_DP_EXIT ? (int)look(e, true, now) : 0;
 		/* The worker's thread may be in a listener, and may be this one. */
 		apus_dp_pack_watch_backlog(e->worker, apus_mono_add(now, 2 * LOOK_NS));
 		if (!e->pause(e->user, apus_mono_add(now, LOOK_NS)))

@@ -15,6 +15,8 @@ enum {
 	APUS_DP_REST_IN_SOCKET = 8, /* best effort, in the backlog of a full socket */
 	APUS_DP_REST_UNSENT = 16,   /* in the history, for want of a window or of room */
 	APUS_DP_REST_STAYS = 32,    /* any of these, whether it is awaited or not */
+	APUS_DP_REST_LOST =
+		64, /* any of these, for a matched reader of another participant that may block */
 };
 
 struct apus_dp_ending {
@@ -22,15 +24,25 @@ struct apus_dp_ending {
 	struct apus_dp_worker *worker;
 	struct apus_dp_writer *writer; /* NULL at exit: all of them, each up to its `seq.at_exit` */
 	apus_seq last;                 /* later samples, of other threads, do not count */
-	struct apus_mono began, deadline;
+	struct apus_mono began;
+	struct apus_mono deadline; /* for readers that make no progress */
+	struct apus_mono limit;    /* for all readers, unless the deadline is later */
+	struct apus_mono
+		extended; /* the result: the latest deadline that progress has earned, or 0 */
 	/** Releases the worker lock for a while, at most until `until`. Returns false if it cannot take it again. */
 	bool (*pause)(void *user, struct apus_mono until);
 	void *user;
 };
 
-/** Waits for the samples, and warns of those that stay. Needs the worker lock. Returns 1 after a warning, -1 if the
- *  lock is lost, and otherwise 0. */
-int apus_dp_end(const struct apus_dp_ending *ending);
+/** Waits for the samples, and warns of those that stay. Needs the worker lock. Returns the APUS_DP_REST_… that it has
+ *  warned of, or -1 if the lock is lost. */
+int apus_dp_end(struct apus_dp_ending *ending);
+/** Until when a writer waits for the readers that lack samples up to ending->last: writer.linger from their latest
+ *  progress. Returns 0 if there is none, or if that setting is a limit. Needs the worker lock. */
+struct apus_mono apus_dp_progress_deadline(const struct apus_dp_writer *w,
+					   const struct apus_dp_ending *ending);
+/** Counts the readers that have yet to map their logs, if their processes have answered after `since`. Needs the worker lock. */
+uint32_t apus_dp_count_unmapped(const struct apus_dp_writer *w, struct apus_mono since);
 /** That warning alone. `count` is the number of unacknowledged samples. */
 void apus_dp_warn_of_rest(const struct apus_dp_writer *w, enum apus_dp_end kind, unsigned rest,
 			  apus_seq count);

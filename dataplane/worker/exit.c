@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Ends the writers that the process has not deleted when it calls exit(); see ending.h. All workers first send what
+ * Ends the writers that the process has not deleted when it calls exit(); see ending.h. Then the
+ * participants say goodbye. All workers first send what
  * they hold, so that they share one waiting time. A signal handler may call exit() while its thread holds a lock, so
  * no lock is awaited for ever.
  */
@@ -17,18 +18,21 @@
 
 static struct apus_lock list_lock;
 static struct apus_dp_worker *workers;
+static apus_dp_goodbye_fn *goodbye;
 
-void apus_dp_worker_flush_at_exit(struct apus_dp_worker *worker, bool is_wanted)
+void apus_dp_worker_flush_at_exit(struct apus_dp_worker *worker, apus_dp_goodbye_fn *fn)
 {
 	struct apus_dp_worker **link = &workers;
 
 	apus_lock_take(&list_lock);
 	while (*link && *link != worker)
 		link = &(*link)->exit_next;
-	if (is_wanted)
+	if (fn) {
 		*link = worker;
-	else if (*link)
+		goodbye = fn;
+	} else if (*link) {
 		*link = worker->exit_next;
+	}
 	apus_lock_release(&list_lock);
 }
 
@@ -74,12 +78,16 @@ static void release(struct apus_dp_worker *w, bool is_first)
 
 	for (uint32_t i = 0; i < w->writers.count; i++) {
 		struct apus_dp_writer *writer = w->writers.at[i].endpoint;
+		struct apus_dp_write_ring *ring = writer->ring;
 
-		if (!is_first && !writer->is_queued_at_exit)
+		if (!is_first && !writer->queued_at_exit)
 			continue;
-		if (writer->ring)
-			apus_dp_write_ring_flush(w, writer->ring);
-		writer->is_queued_at_exit = writer->ring && writer->ring->is_blocked;
+		if (ring && is_first)
+			writer->queued_at_exit = apus_dp_write_ring_tail(ring);
+		if (ring)
+			apus_dp_write_ring_flush(w, ring);
+		if (!ring || apus_dp_write_ring_head(ring) >= writer->queued_at_exit)
+			writer->queued_at_exit = 0;
 		apus_dp_writer_release(writer, now);
 		apus_dp_order_tell(writer, now);
 		writer->seq.at_exit = writer->seq.last;
@@ -102,10 +110,12 @@ static bool pause_worker(void *worker, struct apus_mono until)
 	return true;
 }
 
-__attribute__((destructor)) static void end_workers(void)
+/* A static program's own destructors may still write, and those of DPDK's ports and of the log must follow. */
+__attribute__((destructor(103))) static void end_workers(void)
 {
 	APUS_DEFER_CANCEL;
-	struct apus_dp_ending e = {APUS_DP_EXIT, .began = apus_mono_now(), .pause = pause_worker};
+	struct apus_dp_ending e = {APUS_DP_EXIT, .began = apus_mono_now(), .limit = {INT64_MAX},
+				   .pause = pause_worker};
 
 	if (!apus_lock_take_within(&list_lock, LOCK_WAIT_NS))
 		return;
@@ -124,5 +134,7 @@ __attribute__((destructor)) static void end_workers(void)
 		if (w->is_exiting && take_turn(w) && apus_dp_end(&e) >= 0)
 			apus_dp_worker_end_turn(w);
 	}
+	for (struct apus_dp_worker *w = workers; w; w = w->exit_next)
+		goodbye(w);
 	apus_lock_release(&list_lock);
 }

@@ -149,6 +149,8 @@ bool apus_dp_writer_catch_up(struct apus_dp_writer *w, struct apus_dp_writer_sta
 	if (s->host.behind)
 		apus_dp_writer_owes(w, s, s->cursor + 1);
 	s->owed_last = w->seq.sent;
+	if (s->cursor > s->acked)
+		s->acked_at = now;
 	apus_dp_writer_owing_acked(w, s, s->cursor);
 	return left == 0;
 }

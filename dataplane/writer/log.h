@@ -57,6 +57,9 @@ struct apus_dp_shm_out {
 	/* worker/ending.c: the reader's acknowledgement, and when a wait first saw it; 0: never. */
 	apus_seq awaited_ack;
 	struct apus_mono awaited_since;
+	/* The control plane's: when it sent the offer, or 0; and when the peer's offers last moved on. */
+	_Atomic int64_t offered_ns;
+	const _Atomic int64_t *offers_moved_ns;
 };
 
 /** Prepares a log in zeroed shared memory. Returns 0, APUS_EINVAL (terms) or APUS_ENOMEM. */

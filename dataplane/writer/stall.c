@@ -84,6 +84,8 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 		if (!apus_dp_is_reliable(s))
 			continue;
 		apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
+		if (s->acked > before)
+			s->acked_at = now;
 		judge_silence(w, s, s->acked > before, now);
 		is_waiting |= s->acked < w->seq.sent;
 	}

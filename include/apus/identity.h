@@ -56,6 +56,7 @@ APUS_API int64_t apus_write_encoded(struct apus_writer *writer, const struct apu
 
 /**
  * Lets the calling thread's writes wait for room for at most `limit_ns`, even if max_blocking_ns is longer.
+ * The limit also bounds a flush, and the time that a deletion grants to readers that make progress.
  * With 0, an event loop can try a write without blocking. A thread starts with APUS_INFINITE_NS.
  * Returns the previous limit. Any thread; cannot fail, block or allocate.
  */

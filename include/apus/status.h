@@ -149,7 +149,8 @@ struct apus_available_status {
  * changes are then those since creation. Returns 1 if something changed since that observer's last look,
  * 0 if not (changes are 0 then), APUS_EINVAL, or APUS_ECLOSED.
  */
-/** Readers matched (DDS 1.4 §2.2.4.1 PUBLICATION_MATCHED). Returns as said above. */
+/** Readers matched (DDS 1.4 §2.2.4.1 PUBLICATION_MATCHED). Returns as said above. The first call may allocate and
+ *  wait as apus_writer_matched() does. */
 APUS_API int apus_writer_matched_status(struct apus_writer *writer, struct apus_observer *observer,
 					struct apus_matched_status *status_out);
 /** Readers that ask for more than the writer offers (OFFERED_INCOMPATIBLE_QOS). */

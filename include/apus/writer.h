@@ -87,8 +87,9 @@ APUS_API int apus_write(struct apus_writer *writer, const void *sample);
  *  unresponsive reader. Each loss is reported once. */
 APUS_API int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns);
 
-/** Deletes a writer and announces its end; it unregisters nothing. It first waits up to the setting
- *  `writer.linger` for acknowledgements and for a full socket, except on a worker's own thread. A new
+/** Deletes a writer and announces its end; it unregisters nothing. It first waits for acknowledgements and for
+ *  a full socket, and warns if it gives up: 500 ms after its reliable readers' last progress, or after `writer.linger`
+ *  if that is set. On a worker's own thread it does not wait. A new
  *  TRANSIENT or PERSISTENT writer also waits for a store: until it is 2 s old, or 6 s with discovery.servers. */
 APUS_API void apus_writer_destroy(struct apus_writer *writer);
 
@@ -203,7 +204,8 @@ APUS_API int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout
 /* ---- properties ---- */
 
 /** Number of readers matched now. A volatile reliable reader of another process counts once it has
- *  answered: from then on every sample written is for it. */
+ *  answered: from then on every sample written is for it. Any thread. The first call may set up shared memory,
+ *  and waits for the readers' processes until they have been silent for 50 ms. */
 APUS_API uint32_t apus_writer_matched(const struct apus_writer *writer);
 
 /** GUID of the writer. */

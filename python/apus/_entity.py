@@ -88,12 +88,14 @@ class Entity:
             warnings.warn(f"unclosed {self!r} has ended, because nothing refers to it", ResourceWarning, 2)
 
     def close(self) -> None:
-        """Ends the entity. A call that waits on it raises ClosedError. A writer first waits for acknowledgements."""
+        """Ends the entity. A call that waits on it raises ClosedError. A writer first waits for its slow readers."""
         self._siblings.pop(id(self._handle), None)
         self._loose_siblings.pop(id(self._handle), None)
-        self._handle.close()
-        for signal in (self._ready, self._arrival, self._progress):
-            signal.close()
+        try:
+            self._handle.close()
+        finally:
+            for signal in (self._ready, self._arrival, self._progress):
+                signal.close()
         # Writers go first, while the readers that they may wait for still answer.
         for child in sorted(self._children.copy().values(), key=lambda child: not hasattr(child, "write")):
             child.close()

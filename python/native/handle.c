@@ -41,10 +41,13 @@ PyObject *handle_finish(struct handle *h, int result, const char *text)
 
 static void delete_entity(struct handle *h)
 {
+	const int64_t limit_ns =
+		apus_limit_blocking(h->is_interrupted ? LINGER_NS : APUS_INFINITE_NS);
 	struct handle *parent = h->parent;
 
 	if (h->entity && h->destroy && h->fork_count == fork_count)
 		WITHOUT_GIL(h->destroy(h));
+	apus_limit_blocking(limit_ns);
 	apus_condition_destroy(h->viewed);
 	h->viewed = NULL;
 	free(h->batch);
@@ -92,24 +95,41 @@ PyObject *unpinned(struct handle *h, PyObject *result)
 	return result;
 }
 
-static void close_handle(struct handle *h)
+/* A writer's deletion waits as long as its readers make progress. Ctrl-C ends this part of that wait. */
+static void linger(struct handle *h)
 {
+	int rc;
+
+	do
+		WITHOUT_GIL(rc = apus_writer_linger(h->entity, SLICE_NS));
+	while (rc == APUS_ETIMEDOUT && PyErr_CheckSignals() == 0);
+	h->is_interrupted = rc == APUS_ETIMEDOUT;
+}
+
+static void close_handle(struct handle *h, bool may_raise)
+{
+	PyObject *error[3];
+
 	if (h->is_closed)
 		return;
 	h->is_closed = true;
 	/* A view may keep the reader for a long time, and its writers must not wait for it. */
 	if (h->pins++ && h->kind == READER)
 		WITHOUT_GIL((void)apus_reader_set_never_block(h->entity, true));
+	if (may_raise && h->kind == WRITER && h->destroy)
+		linger(h);
+	PyErr_Fetch(&error[0], &error[1], &error[2]);
 	/* A view also delays the deletion of a writer, and thus its wait for acknowledgements. */
 	if (h->loan_count && h->kind == WRITER)
 		WITHOUT_GIL((void)apus_writer_wait_acked(h->entity, LINGER_NS));
 	unpin(h);
+	PyErr_Restore(error[0], error[1], error[2]);
 }
 
 static PyObject *close_method(PyObject *self, PyObject *Py_UNUSED(arguments))
 {
-	close_handle((struct handle *)self);
-	return Py_NewRef(Py_None);
+	close_handle((struct handle *)self, true);
+	return PyErr_Occurred() ? NULL : Py_NewRef(Py_None);
 }
 
 static PyObject *is_open_method(PyObject *self, PyObject *Py_UNUSED(arguments))
@@ -121,7 +141,7 @@ static PyObject *is_open_method(PyObject *self, PyObject *Py_UNUSED(arguments))
 
 static void deallocate(struct handle *h)
 {
-	close_handle(h);
+	close_handle(h, false);
 	Py_XDECREF((PyObject *)h->node);
 	Py_XDECREF(h->nodes);
 	Py_XDECREF(h->postponed);

@@ -196,6 +196,7 @@ struct handle {
 	Py_ssize_t pins, loan_count;
 	unsigned fork_count;
 	bool is_closed;
+	bool is_interrupted;           /* its close() was, so its deletion is brief */
 	struct apus_ros_node *ros;     /* of a participant, or NULL */
 	PyObject *nodes;               /* a participant's set of the types that must outlive it */
 	PyObject *postponed;           /* an exception for the next take */

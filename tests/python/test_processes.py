@@ -5,6 +5,7 @@ import enum
 import gc
 import multiprocessing
 import pickle
+import signal
 import subprocess
 import sys
 import threading
@@ -80,6 +81,31 @@ def test_a_worker_delivers_its_last_samples(desk, way):
         child.start()
         child.join()
     assert len(take(reader, 1000)) == 1000
+
+
+def test_ctrl_c_ends_a_close_that_waits_for_a_slow_reader(desk, caplog):
+    def take_slowly():
+        for count in range(1000):
+            if is_closed.wait(0.02):
+                return
+            reader.take(1)
+            if count == 2:
+                signal.raise_signal(signal.SIGINT)
+
+    is_closed = threading.Event()
+    with apus.Participant() as job:
+        reader, writer = desk.reader("T", Point, max_samples=4, **ALL), job.writer("T", Point, **ALL)
+        writer.wait_matched(1, PATIENCE)
+        writer.write_array(np.zeros(1000, writer.dtype))
+        thread = threading.Thread(target=take_slowly)
+        with pytest.raises(KeyboardInterrupt):
+            thread.start()
+            writer.close()
+            thread.join()
+        writer.close()
+        is_closed.set()
+        thread.join()
+    assert until(lambda: "unacknowledged samples" in caplog.text)
 
 
 def test_a_view_keeps_its_values_in_a_child(desk):

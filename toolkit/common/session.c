@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <apus/identity.h>
 #include <apus/log.h>
 
 #include "toolkit/common/terminal.h"
@@ -351,6 +352,8 @@ void session_close(struct session *session)
 {
 	if (session->look_ns)
 		tell_news(session, false);
+	/* A command has waited for its readers already, until its time-out or a signal. */
+	(void)apus_limit_blocking(NS_PER_SEC / 2);
 	if (session->node)
 		apus_ros_node_destroy(session->node);
 	else

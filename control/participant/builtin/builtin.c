@@ -88,10 +88,18 @@ static void count_malformed(struct apus_participant *p, const struct apus_dp_sin
 static bool participant_gone(struct apus_participant *p, const struct apus_dp_sink_sample *s,
 			     struct apus_guid *gone_out)
 {
-	if (gone_guid(s, apus_wire_participant_key_decode, gone_out))
-		return true;
-	count_malformed(p, s);
-	return false;
+	const struct apus_prefix source = apus_guid_prefix(&s->writer);
+	struct apus_ctl_participant *known = apus_ctl_graph_participant(p->graph, &source);
+
+	if (!gone_guid(s, apus_wire_participant_key_decode, gone_out)) {
+		count_malformed(p, s);
+		return false;
+	}
+	/* See end_kind(). */
+	if (known && s->change == APUS_UNREGISTER && apus_ctl_graph_is_apus(p->graph, &source) &&
+	    memcmp(gone_out, &source, sizeof(source)) == 0)
+		known->died = true;
+	return true;
 }
 
 static bool participant_record(struct apus_participant *p, const struct apus_dp_sink_sample *s,
@@ -380,14 +388,20 @@ bool apus_ctl_domain_may_hear(void *user, const struct apus_prefix *source,
 
 /* --- what goes out ------------------------------------------------------------------------------- */
 
+/* The goodbye of exit() disposes nothing. Its readers have not been deleted, so their writers report what they lack. */
+static uint8_t end_kind(const struct apus_participant *p)
+{
+	return p->is_exiting ? APUS_UNREGISTER : APUS_DISPOSE_UNREGISTER;
+}
+
 /* Writes one discovery sample into a writer's cache and to its matches. Under lock and control turn. */
 static int write_marked(struct apus_dp_writer *w, const struct apus_guid *key,
-			const uint8_t *payload, size_t payload_bytes, bool gone,
+			const uint8_t *payload, size_t payload_bytes, uint8_t kind,
 			const struct apus_dp_marks *marks)
 {
 	struct apus_dp_write change = {
-		.kind = gone ? APUS_DISPOSE_UNREGISTER : APUS_ALIVE,
-		.key_only = gone,
+		.kind = kind,
+		.key_only = kind != APUS_ALIVE,
 		.source = apus_wall_now(),
 		.key = key->bytes,
 		.key_bytes = 16,
@@ -462,7 +476,7 @@ static bool renew_announcement(struct apus_participant *p, const struct apus_gui
 		marks.related_writer = w->config.guid;
 		marks.related_seq = w->seq.last + 1;
 	}
-	if (write_marked(w, key, payload, payload_bytes, false, &marks) != 0)
+	if (write_marked(w, key, payload, payload_bytes, APUS_ALIVE, &marks) != 0)
 		return false;
 	p->builtin->spdp_stamp = apus_wall_now();
 	return true;
@@ -499,7 +513,7 @@ static void put_spdp(struct apus_participant *p, const struct apus_dp_addr *to,
 
 	if (gone) {
 		qos.key_hash = key->bytes;
-		qos.status_info = APUS_WIRE_STATUS_DISPOSED | APUS_WIRE_STATUS_UNREGISTERED;
+		qos.status_info = end_kind(p);
 	}
 	if (to_server) {
 		qos.related_guid = &w->config.guid;
@@ -546,6 +560,7 @@ static int write_builtin(void *user, struct apus_eid eid, const struct apus_guid
 {
 	struct apus_participant *p = user;
 	struct apus_dp_writer *w = builtin_writer(p, eid);
+	const uint8_t kind = gone ? end_kind(p) : APUS_ALIVE;
 	struct apus_dp_marks marks = {0};
 
 	/* The end of a writer names its last sample as the related one. That reaches a reader whose
@@ -560,11 +575,11 @@ static int write_builtin(void *user, struct apus_eid eid, const struct apus_guid
 
 		if (apus_ctl_security_uses(p, secure.value, key))
 			rc = write_marked(builtin_writer(p, secure), key, payload, payload_bytes,
-					  gone, &marks);
+					  kind, &marks);
 		if (rc != 0 || !apus_ctl_security_uses(p, eid.value, key))
 			return rc;
 	}
-	return w ? write_marked(w, key, payload, payload_bytes, gone, &marks) : APUS_EINVAL;
+	return w ? write_marked(w, key, payload, payload_bytes, kind, &marks) : APUS_EINVAL;
 }
 
 /* How long the creation of an endpoint waits for others to acknowledge the end of earlier ones: longer than

@@ -112,6 +112,14 @@ bool apus_ctl_domain_settle(struct apus_participant *p)
 	return deferred;
 }
 
+bool apus_ctl_domain_lock_within(struct apus_participant *p, int64_t timeout_ns)
+{
+	const int64_t end_ns = apus_wall_now().ns + timeout_ns;
+
+	return pthread_mutex_timedlock(&p->lock, &(struct timespec){end_ns / APUS_NS_PER_SEC,
+								    end_ns % APUS_NS_PER_SEC}) == 0;
+}
+
 void apus_ctl_domain_changed(struct apus_participant *p)
 {
 	/* Timers armed meanwhile have ended its sleep already. */

@@ -49,7 +49,7 @@ struct apus_participant {
 	struct apus_budget budget;
 	/* The part of `budget` that the readers' arenas of values take. */
 	struct apus_budget value_budget;
-	/* The part that the KEEP_ALL readers of reader.ros_rules take. The rest keeps other topics going. */
+	/* The part that KEEP_ALL readers without a length take. The rest keeps other topics going. */
 	struct apus_budget backlog_budget;
 	struct apus_ctl_reclaim reclaim;
 	struct apus_dp_epoch *epoch;
@@ -67,6 +67,7 @@ struct apus_participant {
 	struct apus_ctl_entities *entities;
 
 	pthread_mutex_t lock;   /* guards everything below */
+	bool is_exiting;        /* exit() has said goodbye */
 	uint64_t settled_epoch; /* every worker was shown this epoch */
 	/* When control publishes the endpoints, and the filters, that wait; 0: none wait. */
 	struct apus_mono settle_due, filters_due;
@@ -91,6 +92,8 @@ int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_
  *  setting declares, as a mask of enum apus_grows. */
 uint32_t apus_ctl_domain_unset_limits(const struct apus_participant *p,
 				      const struct apus_qos *given);
+/** Takes the participant's lock, for a caller that may hold it already. Returns false after the time. */
+bool apus_ctl_domain_lock_within(struct apus_participant *p, int64_t timeout_ns);
 /** Publishes what has changed, or has control do it. Under lock, no turn held. */
 void apus_ctl_domain_changed(struct apus_participant *p);
 /** A QoS of 0 purges at once; the history takes 0 for never, and purges when next it is looked at. */

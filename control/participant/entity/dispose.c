@@ -55,31 +55,39 @@ static int64_t left_ns(struct apus_mono deadline, struct apus_mono now)
 	return deadline.ns > now.ns ? deadline.ns - now.ns : 0;
 }
 
-void apus_ctl_dispose_instances(struct apus_writer *w, struct apus_mono *linger_until)
+bool apus_ctl_dispose_instances(struct apus_writer *w, struct apus_mono *linger_until)
 {
+	const struct apus_mono began = apus_mono_now();
 	uint8_t key[APUS_DP_KEY_BYTES_MAX];
 	uint32_t idx = 0;
 	int bytes;
 
 	/* Relaxed: it orders nothing. */
 	if (!atomic_load_explicit(&w->autodispose, memory_order_relaxed))
-		return;
+		return true;
 	/* Under KEEP_LAST a dispose can replace a sample that a reader still lacks. */
-	if (w->dp->config.cache.depth)
-		(void)apus_writer_wait_acked(w, left_ns(*linger_until, apus_mono_now()) / 2);
+	while (w->dp->config.cache.depth &&
+	       apus_writer_wait_acked(w, left_ns(*linger_until, apus_mono_now()) / 2) ==
+		       APUS_ETIMEDOUT &&
+	       apus_dp_extend_linger(w, began, linger_until))
+		continue;
 	while ((bytes = next_key(w, &idx, key)) >= 0) {
-		const struct apus_mono begun = apus_mono_now();
+		struct apus_mono begun;
 		int rc;
 
-		w->max_blocking_ns = left_ns(*linger_until, begun);
-		rc = dispose(w, key, bytes);
+		do {
+			begun = apus_mono_now();
+			w->max_blocking_ns = left_ns(*linger_until, begun);
+			rc = dispose(w, key, bytes);
+		} while (rc == APUS_ETIMEDOUT && apus_dp_extend_linger(w, began, linger_until));
 		if (rc != 0) {
 			apus_warn(
 				"writer \"%s\" is deleted before all its instances are disposed (%s); "
 				"raise writer.linger, or the writer's resource limits",
 				w->topic, apus_strerror(rc));
-			return;
+			return false;
 		}
 		*linger_until = apus_mono_add(*linger_until, apus_mono_now().ns - begun.ns);
 	}
+	return true;
 }

@@ -40,8 +40,8 @@ bool apus_ctl_allows_idle(const struct apus_participant *p, const struct apus_dp
 /* dispose.c */
 
 /** Disposes the instances of a writer that is being deleted, if it has autodispose. The time of each
- *  successful dispose is added to `*linger_until`. The caller holds no lock. */
-void apus_ctl_dispose_instances(struct apus_writer *w, struct apus_mono *linger_until);
+ *  successful dispose is added to `*linger_until`. The caller holds no lock. Returns false if it gives up. */
+bool apus_ctl_dispose_instances(struct apus_writer *w, struct apus_mono *linger_until);
 
 /* reader_filter.c */
 

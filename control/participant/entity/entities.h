@@ -35,8 +35,9 @@ int apus_ctl_complete_reader_qos(const struct apus_participant *p,
 				 const struct apus_reader_options *o, struct apus_qos *qos);
 /** qos.c: announces a reader with other GROUP_DATA. Under the control lock. */
 int apus_ctl_reader_set_group_data(struct apus_reader *reader, struct apus_bytes group_data);
-/** writer.c: deletes all writers and readers that are left. */
-void apus_ctl_domain_delete_entities(struct apus_participant *p);
+/** writer.c: deletes all writers and readers that are left. If a writer gives up on samples, its topic is copied to `lost_out`. */
+void apus_ctl_domain_delete_entities(struct apus_participant *p,
+				     char lost_out[APUS_WIRE_NAME_BYTES + 1]);
 
 /** groups.c: checks that an endpoint may join the group its options name, and gives its QoS the group's
  *  presentation. Returns 0 or APUS_EINVAL. */

@@ -23,6 +23,7 @@
 #include "wire/discovery/form.h"
 
 #include <apus/raw.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -313,23 +314,41 @@ static bool disposes_on_delete(const struct apus_writer *w)
 	       !w->dp->config.stream.bytes[15] && !w->endpoint->own->local.sole_peer.bytes[15];
 }
 
-static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_until)
+/* Moves the samples of a write ring into the history. Returns false if some are lost. */
+static bool dequeue(struct apus_writer *w, struct apus_mono *linger_until)
+{
+	const struct apus_mono began = apus_mono_now();
+	int rc;
+
+	do
+		rc = apus_dp_dequeue_all(w, *linger_until);
+	while (rc == APUS_ETIMEDOUT && apus_dp_extend_linger(w, began, linger_until));
+	if (rc != 0) {
+		apus_dp_warn_of_rest(w->dp, APUS_DP_DELETION, APUS_DP_REST_QUEUED, 0);
+		apus_log_flush_to_stderr();
+	}
+	apus_dp_write_ring_destroy(w);
+	return rc == 0;
+}
+
+/* Copies the topic to `lost_out`, unless that is NULL, if the writer gives up on samples. */
+static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_until,
+			   char lost_out[APUS_WIRE_NAME_BYTES + 1])
 {
 	struct apus_participant *p = writer->participant;
+	bool is_lost;
 
 	apus_ctl_domain_listen_end(p, &writer->listening, &writer->deaf);
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
-	if (apus_dp_dequeue_all(writer, *linger_until) != 0) {
-		apus_dp_warn_of_rest(writer->dp, APUS_DP_DELETION, APUS_DP_REST_QUEUED, 0);
-		apus_log_flush_to_stderr();
-	}
-	apus_dp_write_ring_destroy(writer);
+	is_lost = !dequeue(writer, linger_until);
 	apus_ctl_durability_await(p, writer);
 	if (disposes_on_delete(writer))
-		apus_ctl_dispose_instances(writer, linger_until);
+		is_lost |= !apus_ctl_dispose_instances(writer, linger_until);
 	/* A store that does not linger repeats an unfinished feed, so that is worth no warning. */
 	if (!writer->is_feed || p->config.linger_ns)
-		apus_dp_end_writer(writer, APUS_DP_DELETION, *linger_until);
+		is_lost |= apus_dp_end_writer(writer, linger_until);
+	if (is_lost && lost_out)
+		snprintf(lost_out, APUS_WIRE_NAME_BYTES + 1, "%s", writer->topic);
 	if (writer->publisher || writer->dp->seq.last > 0) /* it may have sent something */
 		apus_ctl_introduction_await(writer, *linger_until);
 	pthread_mutex_lock(&p->lock);
@@ -361,15 +380,16 @@ void apus_writer_destroy(struct apus_writer *writer)
 	if (!writer || !apus_dp_alive(writer->fork_count))
 		return;
 	linger_until = linger_deadline(writer->participant);
-	destroy_writer(writer, &linger_until);
+	destroy_writer(writer, &linger_until, NULL);
 }
 
-void apus_ctl_domain_delete_entities(struct apus_participant *p)
+void apus_ctl_domain_delete_entities(struct apus_participant *p,
+				     char lost_out[APUS_WIRE_NAME_BYTES + 1])
 {
 	struct apus_mono linger_until = linger_deadline(p);
 
 	while (p->writers)
-		destroy_writer(p->writers, &linger_until);
+		destroy_writer(p->writers, &linger_until, lost_out);
 	while (p->readers)
 		apus_reader_destroy(p->readers);
 	while (p->entities->publishers)

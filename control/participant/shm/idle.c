@@ -6,12 +6,13 @@
  * sample. With shm = auto, the match of an endpoint that is not in use therefore begins idle: it
  * counts as matched, and is in no snapshot. Any of these starts the usual set-up (shm.c):
  *
- *   - The writer's first write.
+ *   - The writer's first write, or the first call that shows the writer's matches.
  *   - The reader's first wait or listener. The reader then sends WAITS, which the writer answers.
  *   - A message about the match from the other side, where the match is not idle.
  *
- * The writer has been told of the match, so its samples must arrive. Its route is therefore *early*: it
+ * The match has counted as matched, so its samples must arrive. Its route is therefore *early*: it
  * enters the snapshot at once, and samples wait in the log until the reader has accepted the offer.
+ * They would end with the writer's process meanwhile, so a call that shows the match waits for that.
  *
  * An idle reader sends nothing, so it must learn when a writer has chosen the network. A writer says
  * so with NONE, which may arrive before the reader knows the match. After any NONE, and after any
@@ -21,8 +22,12 @@
 #include "base/log.h"
 #include "base/shared/cancel.h"
 
+#include <unistd.h>
+
 /* The longest wait for a publication that is put off. */
 #define PATIENCE_NS (500 * APUS_NS_PER_MS)
+/* A call that only shows matches does not wait for a peer that has been silent for so long. */
+#define SHOW_NS (50 * APUS_NS_PER_MS)
 
 static struct apus_dp_idle_matches *idle_of(const struct apus_ctl_endpoint *e)
 {
@@ -158,6 +163,38 @@ static void before_first_write(struct apus_writer *w)
 	pthread_mutex_unlock(&p->lock);
 }
 
+static bool awaits_mapping(struct apus_writer *w)
+{
+	uint32_t count;
+
+	apus_dp_writer_turn(w);
+	count = apus_dp_count_unmapped(w->dp, apus_mono_add(apus_mono_now(), -SHOW_NS));
+	apus_dp_worker_end_turn(w->worker);
+	return count > 0;
+}
+
+/* The caller may be a callback that holds a lock, because later calls take none. */
+static void before_first_show(struct apus_writer *w)
+{
+	APUS_DEFER_CANCEL;
+	struct apus_participant *p = w->participant;
+	bool has_been_idle;
+
+	if (apus_biased_lock_is_held(&w->worker->turn.lock) ||
+	    !apus_ctl_domain_lock_within(p, SHOW_NS))
+		return;
+	apus_ctl_shm_start_endpoint(p, w->endpoint);
+	if (idle_count(w->endpoint) > 0)
+		apus_ctl_domain_changed(p);
+	/* Relaxed: only holders of the participant's lock write it. */
+	has_been_idle = atomic_load_explicit(&w->idle.promised, memory_order_relaxed) > 0;
+	pthread_mutex_unlock(&p->lock);
+	while (has_been_idle && awaits_mapping(w))
+		usleep(50);
+	/* Release: pairs with the acquire in apus_dp_writer_show(). */
+	atomic_store_explicit(&w->before_show, NULL, memory_order_release);
+}
+
 void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apus_writer *writer,
 				    struct apus_reader *reader)
 {
@@ -170,7 +207,8 @@ void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apu
 		return;
 	}
 	writer->idle.is_allowed = true;
-	/* Relaxed: no other thread knows the writer yet. */
+	/* Relaxed, both: no other thread knows the writer yet. */
+	atomic_store_explicit(&writer->before_show, before_first_show, memory_order_relaxed);
 	atomic_store_explicit(&writer->before_write, before_first_write, memory_order_relaxed);
 }
 

@@ -101,6 +101,8 @@ struct apus_ctl_shm_peer {
 	struct apus_mono greet_due; /* when its HELLO should have come */
 	uint32_t route_count;
 	struct apus_ctl_shm_queued *queue, **queue_end; /* queue.c */
+	_Atomic int64_t
+		offers_moved_ns; /* when its queue began, an offer left, or it accepted one */
 	uint64_t bells_sent, bells_held; /* by worker: of ours that it has; of its own in `bells` */
 	int bells[APUS_CTL_CORES_MAX];
 	/* By worker: of ours that reads its logs; of its own that reads ours. */
@@ -155,6 +157,13 @@ struct apus_ctl_shm_route {
 static inline bool apus_ctl_shm_is_usable(const struct apus_ctl_shm_route *r)
 {
 	return r->state == APUS_CTL_SHM_READY || r->is_early;
+}
+
+/* Sets one of the times that tell a writer whether to wait for a peer's mapping. */
+static inline void apus_ctl_shm_stamp(_Atomic int64_t *time_ns)
+{
+	/* Relaxed: pairs with dataplane/worker/ending.c, and publishes nothing. */
+	atomic_store_explicit(time_ns, apus_mono_now().ns, memory_order_relaxed);
 }
 
 /* What is known of the match in one slot of the graph. */

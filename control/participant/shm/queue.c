@@ -41,6 +41,8 @@ int apus_ctl_shm_enqueue(struct apus_participant *p, struct apus_ctl_shm_route *
 
 	if (!peer->queue && !probe(p, r))
 		return APUS_SHM_UNREACHABLE;
+	if (!peer->queue)
+		apus_ctl_shm_stamp(&peer->offers_moved_ns);
 	r->queued = malloc(sizeof(*r->queued));
 	if (!r->queued)
 		return APUS_SHM_MEMORY;
@@ -145,6 +147,8 @@ void apus_ctl_shm_serve_queue(struct apus_participant *p, struct apus_ctl_shm_pe
 		struct apus_ctl_shm_route *r = peer->queue->route;
 		const int why = send_offer(p, r, &peer->queue->offer);
 
+		apus_ctl_shm_stamp(&peer->offers_moved_ns);
+		apus_ctl_shm_stamp(&r->out.offered_ns);
 		apus_ctl_shm_dequeue(p->shm, r);
 		if (why == APUS_SHM_POSSIBLE)
 			count++;

@@ -228,7 +228,7 @@ static int offer(struct apus_participant *p, struct apus_ctl_shm_route *r, uint3
 		return APUS_SHM_MEMORY;
 	r->out.ready = &p->shm->no_bitmap;
 	r->out.is_unaccepted = true;
-	apus_dp_worker_note_log(r->owner->worker);
+	r->out.offers_moved_ns = &r->peer->offers_moved_ns;
 	return apus_ctl_shm_enqueue(p, r, &m);
 }
 
@@ -306,13 +306,14 @@ static bool connect_signals(struct apus_participant *p, struct apus_ctl_shm_rout
 		apus_dp_worker_take_turn(r->owner->worker);
 	r->out.bell_fd = bell_fd;
 	r->out.is_unaccepted = false;
-	apus_dp_worker_note_log(r->owner->worker);
+	apus_ctl_shm_stamp(&r->peer->offers_moved_ns);
 	(void)apus_ctl_shm_use_bit(r, bitmap, m->ready_bit);
 	/* For early routes a new snapshot only ends the copies in the history, so one is enough. */
 	if (!r->is_early || !apus_dp_writer_may_be_refused(r->owner->dp))
 		mark_dirty(p, &r->writer);
 	if (r->is_early) {
 		apus_dp_shm_out_wake(&r->out); /* earlier signals have gone nowhere */
+		apus_dp_worker_notify(r->owner->worker);
 		apus_dp_worker_end_turn(r->owner->worker);
 	}
 	return true;

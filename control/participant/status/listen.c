@@ -76,6 +76,8 @@ void apus_ctl_domain_published(void *user, struct apus_ctl_endpoint *endpoint, u
 
 void apus_ctl_domain_watch_writer(struct apus_writer *w, struct apus_dp_watch *watch, uint32_t mask)
 {
+	if (mask & APUS_STATUS_PUBLICATION_MATCHED)
+		apus_dp_writer_show(w);
 	pthread_mutex_lock(&w->participant->lock);
 	apus_dp_writer_turn(w);
 	apus_dp_watched_set(&w->dp->watched, watch, mask);

@@ -92,6 +92,7 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 	if (a->set.base - 1 <= s->acked)
 		return;
 	apus_dp_writer_owing_acked(w, s, a->set.base - 1);
+	s->acked_at = now;
 	if (s->net.repairs.halvings)
 		w->routes.destinations[s->destination].subflow.progress_at = now;
 	if (apus_dp_writes_replies(w))

@@ -5,6 +5,8 @@
 
 #include "tests/api/trust/support.h"
 
+#include "dataplane/api/entity.h"
+
 #define PATIENCE_NS (20 * SEC)
 
 /** Polls a condition that other threads bring about. */
@@ -67,6 +69,12 @@ static inline struct apus_reader *reader_on(struct apus_participant *p, uint32_t
 	if (topic % 2)
 		qos.reliability = APUS_BEST_EFFORT;
 	return make_reader(&pair, topic_name(topic), &order_type, qos);
+}
+
+/** Counts a writer's matches that have begun idle. apus_writer_matched() would set them up. */
+static inline uint32_t idle_matches(const struct apus_writer *w)
+{
+	return atomic_load(&w->idle.promised);
 }
 
 static inline uint64_t participant_stat(struct apus_participant *p, const char *name)

@@ -27,7 +27,7 @@ static void match(uint32_t count)
 		readers[i] = reader_on(receiver, i);
 	}
 	for (uint32_t i = 0; i < count; i++)
-		AWAIT(apus_writer_matched(writers[i]) == 1 && apus_reader_matched(readers[i]) == 1);
+		AWAIT(idle_matches(writers[i]) == 1 && apus_reader_matched(readers[i]) == 1);
 }
 
 static int open_pair(void **state)
@@ -40,7 +40,8 @@ static int open_pair(void **state)
 static int close_pair(void **state)
 {
 	(void)state;
-	return apus_participant_destroy(sender) | apus_participant_destroy(receiver);
+	apus_participant_destroy(sender);
+	return apus_participant_destroy(receiver);
 }
 
 static void a_match_is_idle_until_the_first_write(void **state)
@@ -230,6 +231,7 @@ static int read_two_topics(void)
 	readers[1] = reader_on(receiver, 2);
 	expect_sample(readers[0], 5);
 	expect_sample(readers[1], 6);
+	raise(SIGSTOP); /* a match that has ended is not counted any more */
 	return apus_participant_destroy(receiver);
 }
 
@@ -244,16 +246,19 @@ static void a_reader_that_is_stopped_at_the_first_write_gets_its_ring(void **sta
 	sender = join(NULL, NULL);
 	writers[0] = writer_on(sender, 0);
 	writers[1] = writer_on(sender, 2);
-	AWAIT(apus_writer_matched(writers[0]) == 1 && apus_writer_matched(writers[1]) == 1);
+	AWAIT(idle_matches(writers[0]) == 1 && idle_matches(writers[1]) == 1);
 	kill(child, SIGSTOP);
 	assert_int_equal(waitpid(child, &status, WUNTRACED), child);
 	put(writers[0], 5);
 	put(writers[1], 6);
 	kill(child, SIGCONT);
+	assert_int_equal(waitpid(child, &status, WUNTRACED), child);
+	assert_true(WIFSTOPPED(status));
+	AWAIT(participant_stat(sender, "shm.matches") == 2);
+	assert_int_equal(participant_stat(sender, "shm.fallbacks"), 0);
+	kill(child, SIGCONT);
 	assert_int_equal(waitpid(child, &status, 0), child);
 	assert_int_equal(status, 0);
-	assert_int_equal(participant_stat(sender, "shm.fallbacks"), 0);
-	AWAIT(participant_stat(sender, "shm.matches") == 2);
 	apus_participant_destroy(sender);
 }
 

@@ -70,7 +70,7 @@ static void a_stopped_reader_gets_no_descriptors_and_loses_nothing(void **state)
 	for (uint32_t i = 0; i < TOPICS; i++)
 		writers[i] = writer_on(p, i);
 	for (uint32_t i = 0; i < TOPICS; i++)
-		AWAIT(apus_writer_matched(writers[i]) == 1);
+		AWAIT(idle_matches(writers[i]) == 1);
 	kill(child, SIGSTOP);
 	assert_int_equal(waitpid(child, NULL, WUNTRACED), child);
 	for (uint32_t i = 0; i < TOPICS; i++)
@@ -95,7 +95,7 @@ static void a_match_without_descriptors_uses_the_network(void **state)
 		begin_logging(state);
 		writers[0] = writer_on(a, 0);
 		readers[0] = reader_on(b, 0);
-		AWAIT(apus_writer_matched(writers[0]) == 1);
+		AWAIT(idle_matches(writers[0]) == 1);
 		put(writers[0], 7);
 		expect_sample(readers[0], 7);
 		assert_true(times_logged("descriptors in flight") > 0);
@@ -124,7 +124,7 @@ static void write_and_leave(struct apus_participant *p)
 {
 	for (uint32_t i = 1; i <= 3; i += 2) {
 		writers[i] = writer_on(p, i);
-		assert_int_equal(apus_writer_wait_matched(writers[i], 1, PATIENCE_NS), 0);
+		AWAIT(idle_matches(writers[i]) == 1);
 	}
 	put(writers[1], 1);
 	apus_writer_destroy(writers[1]);

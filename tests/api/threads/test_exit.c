@@ -163,6 +163,18 @@ static int delete_beside_full_socket(void)
 	_exit(0);
 }
 
+/* A public call would set an idle match up. */
+static bool await_match(bool is_idle)
+{
+	const int64_t end = route_now() + PATIENCE_NS;
+
+	if (!is_idle)
+		return apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) == 0;
+	while (!own.writer->idle.promised && route_now() < end)
+		usleep(200);
+	return own.writer->idle.promised;
+}
+
 /* The arguments are the domain, worker.mode, writer.linger and the way to end. */
 static int run_job(char **argv)
 {
@@ -184,8 +196,7 @@ static int run_job(char **argv)
 		own.qos.batch_bytes = 1400;
 		own.qos.batch_delay_ns = PATIENCE_NS;
 	}
-	if (pair_new_writer(&own, &own.writer) != 0 ||
-	    apus_writer_wait_matched(own.writer, 1, PATIENCE_NS) != 0)
+	if (pair_new_writer(&own, &own.writer) != 0 || !await_match(strstr(argv[4], "idle")))
 		return 1;
 	if (strcmp(argv[4], "idle") == 0)
 		return raise(SIGSTOP) || pair_write(&own, 7);

@@ -6,6 +6,8 @@
  */
 #include "tests/api/support/route_pair.h"
 
+#include "dataplane/api/entity.h"
+
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
@@ -237,7 +239,12 @@ static void lose_reader(enum route route, const char *const *settings)
 		be_reader(&f.p, domain, fds[0], settings);
 	f.p.w = f.p.r = route_participant(&f.p, DOMAIN, settings);
 	add_writer(&f, qos);
-	assert_int_equal(apus_writer_wait_matched(f.w, 1, 30 * SEC), 0);
+	/* A public call would set an idle match up. */
+	for (int64_t end = route_now() + 30 * SEC; settings == idle_matches && !f.w->idle.promised;
+	     usleep(200))
+		assert_true(route_now() < end);
+	assert_int_equal(settings == idle_matches ? 0 : apus_writer_wait_matched(f.w, 1, 30 * SEC),
+			 0);
 	assert_int_equal(write(fds[1], "", 1), 1);
 	assert_int_equal(waitpid(child, NULL, WUNTRACED), child);
 	assert_int_equal(write_next(&f), 0);

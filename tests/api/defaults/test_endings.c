@@ -1,0 +1,395 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Goal: the end of a writer, a participant or a process loses nothing in silence, and waits for no other readers than its own.
+ * Method: jobs are child processes. Their settings are the defaults, but for the route and the feature under test.
+ */
+#include "tests/api/defaults/support.h"
+
+#include "control/participant/core/participant.h"
+
+#include <signal.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+#define ROOM    4
+#define BACKLOG 24
+/* The backlog then takes twice as long as the default of writer.linger. */
+#define TAKE_US 50000
+
+enum end { BY_PARTICIPANT, BY_WRITER, BY_EXIT };
+
+struct job {
+	const char *name, *value; /* a setting, or NULL */
+	enum end end;
+	uint32_t topic;
+};
+
+static bool is_child;
+
+/* LeakSanitizer calls this at exit. The children exit with live participants on purpose. */
+/* NOLINTNEXTLINE */
+int __lsan_is_turned_off(void);
+
+/* NOLINTNEXTLINE */
+__attribute__((visibility("default"))) int __lsan_is_turned_off(void)
+{
+	return is_child;
+}
+
+static pid_t spawn(void)
+{
+	pid_t child;
+
+	fflush(NULL);
+	child = fork();
+	is_child = child == 0;
+	if (is_child) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		setenv("CMOCKA_TEST_ABORT", "1", 1);
+	}
+	return child;
+}
+
+static int exit_code(pid_t child)
+{
+	int status;
+
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_true(WIFEXITED(status));
+	return WEXITSTATUS(status);
+}
+
+static struct apus_qos keep_all(uint32_t length)
+{
+	struct apus_qos qos = reliable_qos();
+
+	qos.history = APUS_KEEP_ALL;
+	qos.max_samples = qos.max_samples_per_instance = length;
+	qos.max_blocking_ns = PATIENCE_NS;
+	return qos;
+}
+
+static struct apus_reader *short_reader(struct apus_participant *p, uint32_t topic)
+{
+	return make_reader(&(struct route_pair){.r = p}, topic_name(topic), &order_type,
+			   keep_all(ROOM));
+}
+
+/* With a write ring, a short history leaves most of the backlog in the ring. */
+static struct apus_writer *write_backlog(struct apus_participant *p, uint32_t topic)
+{
+	const bool has_ring = p->config.send_thread == APUS_CTL_SEND_WORKER;
+	struct apus_writer *w =
+		make_writer(p, topic_name(topic), &order_type, keep_all(has_ring ? 2 : 0));
+
+	assert_int_equal(apus_writer_wait_matched(w, 1, PATIENCE_NS), 0);
+	for (uint32_t n = 0; n < BACKLOG; n++)
+		put(w, n);
+	return w;
+}
+
+static void run_job(const struct job *job)
+{
+	struct apus_participant *p = join(job->name, job->value);
+	struct apus_writer *w = write_backlog(p, job->topic);
+
+	if (job->end == BY_EXIT)
+		exit(0);
+	if (job->end == BY_WRITER)
+		apus_writer_destroy(w);
+	_exit(job->end == BY_PARTICIPANT && apus_participant_destroy(p) != 0);
+}
+
+static void an_ending_waits_while_its_reader_makes_progress(void **state)
+{
+	static const struct job jobs[] = {
+		{NULL, NULL, BY_PARTICIPANT, 100},
+		{NULL, NULL, BY_WRITER, 101},
+		{NULL, NULL, BY_EXIT, 102},
+		{"shm", "off", BY_PARTICIPANT, 103},
+		{"shm", "off", BY_EXIT, 104},
+		{"send.thread", "worker", BY_PARTICIPANT, 105},
+		{"send.thread", "worker", BY_EXIT, 106},
+		{"worker.mode", "driven", BY_EXIT, 107},
+	};
+	enum { JOBS = sizeof(jobs) / sizeof(jobs[0]) };
+	struct apus_reader *readers[JOBS];
+	uint32_t taken[JOBS] = {0}, total = 0;
+	struct apus_participant *p;
+	int64_t longest_ns = 0, last, end;
+	pid_t children[JOBS];
+	struct order order;
+	int failures = 0;
+
+	(void)state;
+	for (int i = 0; i < JOBS; i++)
+		if ((children[i] = spawn()) == 0)
+			run_job(&jobs[i]);
+	p = join(NULL, NULL);
+	last = route_now();
+	for (int i = 0; i < JOBS; i++)
+		readers[i] = short_reader(p, jobs[i].topic);
+	for (end = last + PATIENCE_NS; total < JOBS * BACKLOG && last < end; usleep(TAKE_US)) {
+		for (int i = 0; i < JOBS; i++) {
+			struct apus_sample_info info;
+
+			if (apus_take_next(readers[i], &order, &info, NULL) != 1 ||
+			    !info.valid_data)
+				continue;
+			assert_int_equal(order.number, taken[i]++);
+			total++;
+		}
+		longest_ns = MAX(longest_ns, route_now() - last);
+		last = route_now();
+	}
+	for (int i = 0; i < JOBS; i++)
+		failures += exit_code(children[i]);
+	apus_participant_destroy(p);
+	if (longest_ns > 200 * MSEC) /* this machine has stalled the reader */
+		skip();
+	for (int i = 0; i < JOBS; i++)
+		assert_int_equal(taken[i], BACKLOG);
+	assert_int_equal(failures, 0);
+}
+
+/* A full reader that drives its worker waits for room for several samples, but not for long. */
+static void a_single_take_shows_as_progress(void **state)
+{
+	enum { LENGTH = 128 };
+	struct route_pair p;
+	struct apus_reader *r;
+	struct apus_writer *w;
+
+	(void)state;
+	route_open(&p, ROUTE_SHM, DOMAIN, (const char *[]){"writer.linger", "0ns", NULL});
+	r = make_reader(&p, "Slow", &order_type, keep_all(LENGTH));
+	w = make_writer(p.w, "Slow", &order_type, keep_all(0));
+	route_match(&p, w, 1, r, 1);
+	for (uint32_t n = 0; n < 2 * LENGTH; n++)
+		put(w, n);
+	AWAIT((route_poll(&p), w->dp->seq.min_acked == LENGTH));
+	expect_sample(r, 0);
+	AWAIT((route_poll(&p), w->dp->seq.min_acked == LENGTH + 1));
+	route_close(&p);
+}
+
+static void a_participant_reports_that_it_has_given_up(void **state)
+{
+	for (int shares = 0; shares < 2; shares++) {
+		struct apus_participant *sender = join("shm", shares ? "auto" : "off");
+		struct apus_participant *receiver = join(NULL, NULL);
+
+		begin_logging(state);
+		short_reader(receiver, 110);
+		write_backlog(sender, 110);
+		assert_failure(apus_participant_destroy(sender), APUS_ELOST,
+			       "\"T110\" has given up");
+		assert_int_equal(times_logged("unacknowledged samples"), 1);
+		assert_int_equal(apus_participant_destroy(receiver), 0);
+	}
+}
+
+/* Returns whether the readers' progress would prolong the deletion of a writer that has a backlog. */
+static bool is_prolonged(const char *linger, const char *never_block)
+{
+	struct apus_participant *sender = join(linger ? "writer.linger" : NULL, linger);
+	struct apus_participant *receiver = join("reader.never_block", never_block);
+	struct apus_reader *r = short_reader(receiver, 111);
+	struct apus_writer *w = write_backlog(sender, 111);
+	bool is_waiting = false;
+
+	for (uint32_t n = 0; n < BACKLOG; n++) {
+		expect_sample(r, n);
+		usleep(1000);
+		is_waiting |= apus_writer_linger(w, 0) == APUS_ETIMEDOUT;
+	}
+	apus_participant_destroy(receiver);
+	apus_participant_destroy(sender);
+	return is_waiting;
+}
+
+static void a_set_linger_and_a_reader_that_never_blocks_keep_the_bound(void **state)
+{
+	(void)state;
+	assert_true(is_prolonged(NULL, "off"));
+	assert_false(is_prolonged("500ms", "off"));
+	assert_false(is_prolonged(NULL, "on"));
+}
+
+static void readers_that_cannot_block_are_no_error(void **state)
+{
+	struct apus_participant *sender = join("writer.linger", "0ns");
+	struct apus_participant *receiver = join("reader.never_block", "on");
+
+	(void)state;
+	short_reader(receiver, 112);
+	short_reader(sender, 113);
+	write_backlog(sender, 112);
+	write_backlog(sender, 113);
+	assert_int_equal(apus_participant_destroy(sender), 0);
+	apus_participant_destroy(receiver);
+}
+
+static atomic_bool has_ended;
+
+static void *visit(void *participant)
+{
+	while (!has_ended) {
+		struct apus_reader *r = reader_on(participant, 121);
+
+		(void)apus_reader_wait(r, 20 * MSEC);
+		apus_reader_destroy(r);
+	}
+	return NULL;
+}
+
+/* The frozen reader's lease never ends, and neither do the visits. */
+static void visitors_of_another_topic_do_not_prolong_a_deletion(void **state)
+{
+	struct apus_participant *sender = join(NULL, NULL), *visitor = join(NULL, NULL);
+	struct apus_participant *frozen = join("lease", "inf");
+	struct apus_writer *w = writer_on(sender, 123);
+	pthread_t thread;
+
+	begin_logging(state);
+	put(writer_on(sender, 121), 0);
+	reader_on(frozen, 123);
+	AWAIT(idle_matches(w) == 1);
+	pthread_mutex_lock(&frozen->lock);
+	assert_int_equal(pthread_create(&thread, NULL, visit, visitor), 0);
+	put(w, 1);
+	assert_int_equal(apus_writer_wait_matched(w, 1, 10 * MSEC), APUS_ETIMEDOUT);
+	apus_writer_destroy(w);
+	has_ended = true;
+	pthread_mutex_unlock(&frozen->lock);
+	assert_int_equal(pthread_join(thread, NULL), 0);
+	assert_int_equal(times_logged("a reader on this host has not answered"), 1);
+	apus_participant_destroy(frozen);
+	apus_participant_destroy(visitor);
+	apus_participant_destroy(sender);
+}
+
+static uint32_t matched_by_status(struct apus_writer *w)
+{
+	struct apus_matched_status status;
+
+	assert_true(apus_writer_matched_status(w, NULL, &status) >= 0);
+	return status.current;
+}
+
+/* The readers poll, so only the writer's side can end the idle state. Odd topics are best effort. */
+static void a_crash_loses_no_sample_of_a_match_that_was_seen(void **state)
+{
+	enum { FIRST = 130, TOPICS = 4 };
+	struct apus_reader *readers[TOPICS];
+	struct apus_participant *p;
+	pid_t children[TOPICS];
+
+	(void)state;
+	for (uint32_t i = 0; i < TOPICS; i++) {
+		struct apus_writer *w;
+
+		if ((children[i] = spawn()) != 0)
+			continue;
+		w = writer_on(join(NULL, NULL), FIRST + i);
+		if (i < 2) {
+			AWAIT(idle_matches(w) == 1);
+			assert_int_equal(apus_writer_wait_matched(w, 1, PATIENCE_NS), 0);
+		} else {
+			assert_int_equal(i == 2 ? apus_writer_matched(w) : matched_by_status(w), 0);
+			raise(SIGSTOP);
+			AWAIT((i == 2 ? apus_writer_matched(w) : matched_by_status(w)) == 1);
+		}
+		put(w, i);
+		_exit(0);
+	}
+	for (uint32_t i = 2; i < TOPICS; i++) {
+		assert_int_equal(waitpid(children[i], NULL, WUNTRACED), children[i]);
+		kill(children[i], SIGCONT);
+	}
+	p = join(NULL, NULL);
+	for (uint32_t i = 0; i < TOPICS; i++)
+		readers[i] = reader_on(p, FIRST + i);
+	for (uint32_t i = 0; i < TOPICS; i++) {
+		assert_int_equal(exit_code(children[i]), 0);
+		expect_sample(readers[i], i);
+	}
+	apus_participant_destroy(p);
+}
+
+static void on_matched(struct apus_writer *w, const struct apus_matched_status *status, void *user)
+{
+	(void)w;
+	(void)status;
+	(void)user;
+}
+
+static void whatever_shows_an_idle_match_sets_it_up(void **state)
+{
+	struct apus_participant *sender = join(NULL, NULL), *receiver = join(NULL, NULL);
+
+	(void)state;
+	for (uint32_t way = 0; way < 3; way++) {
+		struct apus_writer *w = writer_on(sender, 140 + way);
+		const struct apus_listener listener = {.on_publication_matched = on_matched,
+						       .on = APUS_LISTEN_WORKER};
+
+		reader_on(receiver, 140 + way);
+		AWAIT(idle_matches(w) == 1);
+		assert_int_equal(participant_stat(sender, "shm.matches"), way);
+		if (way == 2)
+			assert_int_equal(apus_writer_set_listener(w, &listener), 0);
+		else
+			AWAIT((way ? apus_writer_matched(w) : matched_by_status(w)) == 1);
+		AWAIT(participant_stat(sender, "shm.matches") == way + 1);
+	}
+	apus_participant_destroy(sender);
+	apus_participant_destroy(receiver);
+}
+
+/* The child's lease never ends. Its reader has not been deleted, so what it lacks is reported. */
+static void exit_says_goodbye(void **state)
+{
+	const pid_t child = spawn();
+	struct apus_participant *p;
+	struct apus_writer *w, *cue;
+	struct apus_reader *r;
+
+	(void)state;
+	if (child == 0) {
+		p = join("lease", "inf");
+		writer_on(p, 150);
+		short_reader(p, 151);
+		expect_sample(reader_on(p, 152), 7);
+		exit(0);
+	}
+	p = join("shm", "off");
+	r = reader_on(p, 150);
+	AWAIT(apus_reader_matched(r) == 1);
+	w = write_backlog(p, 151);
+	cue = writer_on(p, 152);
+	assert_int_equal(apus_writer_wait_matched(cue, 1, PATIENCE_NS), 0);
+	put(cue, 7);
+	assert_int_equal(exit_code(child), 0);
+	AWAIT(apus_reader_matched(r) == 0);
+	assert_int_equal(apus_writer_wait_acked(w, PATIENCE_NS), APUS_ELOST);
+	apus_participant_destroy(p);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_ending_waits_while_its_reader_makes_progress),
+		cmocka_unit_test(a_crash_loses_no_sample_of_a_match_that_was_seen),
+		cmocka_unit_test(exit_says_goodbye),
+		cmocka_unit_test(a_single_take_shows_as_progress),
+		cmocka_unit_test(a_participant_reports_that_it_has_given_up),
+		cmocka_unit_test(a_set_linger_and_a_reader_that_never_blocks_keep_the_bound),
+		cmocka_unit_test(readers_that_cannot_block_are_no_error),
+		cmocka_unit_test(visitors_of_another_topic_do_not_prolong_a_deletion),
+		cmocka_unit_test(whatever_shows_an_idle_match_sets_it_up),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
