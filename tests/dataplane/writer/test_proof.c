@@ -32,7 +32,7 @@ static struct apus_dp_writer_state *state_of(struct wire_endpoints *e)
 	return apus_dp_writer_find_state(e->writer, &e->reader->config.guid);
 }
 
-/* An ACKNACK of the reader with a base, from a host of 127.0.0.0/8. */
+/* An ACKNACK of the reader with a base, from a host of 127.0.0.0/8, or for 0 from a Unix socket. */
 static unsigned answer(struct wire_pair *p, struct wire_endpoints *e, apus_seq base, uint8_t host)
 {
 	static uint32_t number = 1000;
@@ -44,6 +44,8 @@ static unsigned answer(struct wire_pair *p, struct wire_endpoints *e, apus_seq b
 				      .final = true};
 	unsigned result;
 
+	if (!host)
+		from = (struct apus_dp_addr){.family = AF_UNIX};
 	apus_dp_worker_take_turn(p->a.worker);
 	result = apus_dp_writer_acknack(e->writer, &e->reader->config.guid, &a, &from, p->now);
 	apus_dp_worker_end_turn(p->a.worker);
@@ -139,6 +141,26 @@ static void a_written_number_is_proof_from_its_host_only(void **state)
 			 APUS_DP_ANSWER_MATCHED | APUS_DP_ANSWER_PROVED);
 	wire_endpoints_fini(&p, &e);
 	wire_pair_fini(&p);
+}
+
+static void one_direction_may_use_a_unix_socket(void **state)
+{
+	static struct wire_pair p;
+	struct wire_endpoints e;
+
+	(void)state;
+	for (int is_ours = 0; is_ours < 2; is_ours++) {
+		begin(&p, &e, 4);
+		wire_set(&p, 100, 0, 0);
+		wire_match(&p, &e, true, &options);
+		wire_run(&p, APUS_NS_PER_MS);
+		if (is_ours)
+			state_of(&e)->net.addr = (struct apus_dp_addr){.family = AF_UNIX};
+		assert_int_equal(answer(&p, &e, e.writer->seq.first + 1, is_ours ? 9 : 0),
+				 APUS_DP_ANSWER_MATCHED | APUS_DP_ANSWER_PROVED);
+		wire_endpoints_fini(&p, &e);
+		wire_pair_fini(&p);
+	}
 }
 
 static void written_numbers_are_guessed_once(void **state)
@@ -277,6 +299,7 @@ int main(void)
 		cmocka_unit_test(without_an_answer_only_challenges_leave),
 		cmocka_unit_test(the_challenge_is_proof_from_anywhere),
 		cmocka_unit_test(a_written_number_is_proof_from_its_host_only),
+		cmocka_unit_test(one_direction_may_use_a_unix_socket),
 		cmocka_unit_test(written_numbers_are_guessed_once),
 		cmocka_unit_test(guessing_ends_soon),
 		cmocka_unit_test(a_repeated_answer_is_one_guess),
