@@ -44,7 +44,7 @@ struct apus_dp_subflow {
 	uint64_t room_end; /* the readers can store samples until sent_samples gets here */
 	int32_t priority;
 	bool is_behind;
-	bool is_rushed;     /* its backlog is a burst that KEEP_LAST is about to replace */
+	bool is_rushed;     /* its backlog is a burst that the history is about to replace */
 	bool has_tail;      /* no HEARTBEAT has followed the latest data, sent or rejected */
 	bool is_lacked;     /* some reader has reported a hole */
 	bool shares_losses; /* several readers of its group have had the latest loss */

@@ -102,10 +102,11 @@ static uint64_t backlog_bytes(const struct apus_dp_writer *w, const struct apus_
 		   e->payload_bytes);
 }
 
-/* KEEP_ALL asks for an answer after each quarter of its history. */
-static bool is_about_to_replace(const struct apus_dp_writer *w)
+/* KEEP_ALL does that only to best-effort readers. It asks for an answer after each quarter of its history. */
+static bool is_about_to_replace(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
-	return w->cache.limits.depth || w->cache.count / 2 >= w->flow.ask_every;
+	return w->cache.limits.depth ||
+	       (d->rules < APUS_DP_RULES_STANDARD && w->cache.count / 2 >= w->flow.ask_every);
 }
 
 static void begin_backlog(const struct apus_dp_writer *w, struct apus_dp_destination *d,
@@ -139,7 +140,7 @@ bool apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_de
 		       st->sent_bytes - s->looked_bytes >= TURN_MIN_BYTES;
 	s->needed_rate = (double)bytes / (PERIOD_SHARE * seconds);
 	st->is_rushed =
-		st->is_behind && is_about_to_replace(w) && now.ns - s->written_at.ns < BURST_NS;
+		st->is_behind && is_about_to_replace(w, d) && now.ns - s->written_at.ns < BURST_NS;
 	s->written_at = now;
 	s->paid_until.ns =
 		MIN(s->paid_until.ns,
