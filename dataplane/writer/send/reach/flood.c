@@ -3,8 +3,10 @@
  * then run again. If the suspect fares worse beside them, all readers keep unicast. See enum apus_dp_flood. */
 #include "dataplane/writer/send/reach/parts.h"
 
-/* A reader that is so much faster without the group is flooded. */
-#define FLOOD_GAIN 1.1f
+/* A reader that is so much faster without the group is flooded. Half of that gain suffices if the
+ * reader also loses less (group/flood-held in paths.txt). */
+#define FLOOD_GAIN       1.1f
+#define LOSSY_FLOOD_GAIN 1.05f
 /* The test for a flood lets the path settle before each of its two measurements. */
 #define RECOVERY_NS   (1500 * APUS_NS_PER_MS)
 #define ONSET_NS      (300 * APUS_NS_PER_MS)
@@ -99,8 +101,12 @@ void apus_dp_writer_follow_group(struct apus_dp_writer *w, struct apus_mono now)
 static bool has_slowed(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 		       const struct survey *v)
 {
+	const bool is_lossy =
+		apus_dp_reach_quality(w, s, v).loss > s->net.reach.alone.loss + LOSS_MARGIN / 4;
+
 	return s->idx == w->reach.suspect &&
-	       w->reach.spared_rate > FLOOD_GAIN * apus_dp_reach_rate(w, s, v);
+	       w->reach.spared_rate >
+		       (is_lossy ? LOSSY_FLOOD_GAIN : FLOOD_GAIN) * apus_dp_reach_rate(w, s, v);
 }
 
 /* A download that finds the link free overshoots, and that loss does not last. */
