@@ -125,10 +125,10 @@ void scheduler_on_reader(struct store *store, const struct apus_graph_event *eve
 	const struct apus_endpoint_info *e = event->endpoint;
 	const bool is_there = event->change < APUS_GRAPH_LEFT;
 	struct apus_feed_request request;
-	const bool asks = is_there && apus_endpoint_info_takes_identities(e) &&
-			  apus_feed_request_read(apus_endpoint_info_data(e).group_data, &request);
+	const bool asks =
+		is_there && apus_feed_request_read(apus_endpoint_info_data(e).group_data, &request);
 	const bool repairs = asks && request.time_ns == INT64_MAX;
-	const bool resumes = asks && !repairs;
+	const bool resumes = asks && !repairs && apus_endpoint_info_takes_identities(e);
 
 	replace_client(store, event, find_client(store, &e->guid, true),
 		       repairs && request.is_open ? make_client(store, event, &request) : NULL);
