@@ -160,7 +160,7 @@ static int set_distro(struct apus_ros_context *context, const char *distro)
 	int rc = apus_ros_types_create(NULL, 0, &context->types);
 
 	if (!distro)
-		distro = secure_getenv("ROS_DISTRO");
+		distro = getenv("ROS_DISTRO");
 	context->gid_bytes = distro && *distro && tolower((unsigned char)*distro) < 'i' ? 24 : 16;
 	return rc == 0 ? apus_ros_graph_type(context->types, context->gid_bytes,
 					     &context->graph_type)

@@ -13,9 +13,10 @@
 
 static const char range_name[] = "ROS_AUTOMATIC_DISCOVERY_RANGE";
 
+/* These name no file. As in ROS, they also keep a privileged program in its domain and on its host. */
 static const char *variable(const char *given, const char *name)
 {
-	const char *value = given ? given : secure_getenv(name);
+	const char *value = given ? given : getenv(name);
 
 	return value ? value : "";
 }
@@ -163,11 +164,16 @@ int apus_ros_apply_discovery(struct apus_config *config,
 {
 	const char *peers = variable(options->static_peers, "ROS_STATIC_PEERS");
 	const char *range = range_of(options);
+	const char *only = variable(NULL, "ROS_LOCALHOST_ONLY");
 	const bool is_loopback = strcmp(range, "LOOPBACK") == 0;
 	const bool is_local = is_loopback || strcmp(range, "LOCALHOST") == 0;
 	int rc = propose(config, "domain", variable(options->domain, "ROS_DOMAIN_ID"),
 			 "ROS_DOMAIN_ID");
 
+	/* ROS 2 reads "true" as 0, and would publish on all interfaces. */
+	if (*only && strcmp(only, "0") != 0 && strcmp(only, "1") != 0 &&
+	    strcasecmp(only, "false") != 0)
+		return apus_ros_fail(APUS_EINVAL, "ROS_LOCALHOST_ONLY=%s: use 1 or 0", only);
 	if (strcmp(range, "OFF") == 0)
 		return rc == 0 ? isolate(config, range_name) : rc;
 	if (*range && !is_local && strcmp(range, "SUBNET") != 0 &&

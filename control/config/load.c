@@ -6,6 +6,7 @@
  * accepted. The origin of each value is kept for apus_config_origin().
  */
 #include "control/config/profiles.h"
+#include "control/config/ros_security.h"
 #include "base/shared/cancel.h"
 #include "base/error.h"
 
@@ -426,6 +427,13 @@ static void warn_of_typo(const char *name)
 			  variable_of(near, variable));
 }
 
+/* Settings name libraries to load and files to write, so a privileged program must not take them from its
+ * caller. Without them it might publish in clear, or on the wrong network. */
+static int refuse_variable(const char *name, struct apus_ctl_complaint to)
+{
+	return apus_ctl_complain(to, APUS_EPERM, "%s" APUS_CTL_PRIVILEGED, name);
+}
+
 /* entry: NAME=VALUE, where NAME has the prefix. */
 static int apply_variable(struct draft *d, const char *entry, struct apus_ctl_complaint to)
 {
@@ -438,6 +446,8 @@ static int apply_variable(struct draft *d, const char *entry, struct apus_ctl_co
 	for (size_t i = 0; i < apus_ctl_setting_count; i++) {
 		if (strcmp(name, variable_of(&apus_ctl_settings[i], variable)) != 0)
 			continue;
+		if (getauxval(AT_SECURE))
+			return refuse_variable(name, to);
 		d->config.origin[i] = (struct apus_ctl_origin){keep_name(&d->config, name), 0};
 		if (!d->config.origin[i].name)
 			return out_of_memory(to);
@@ -457,6 +467,8 @@ static int apply_environment(struct draft *d, bool reads_file, struct apus_ctl_c
 	char reason[512];
 	int result = 0;
 
+	if (path && *path && getauxval(AT_SECURE))
+		return refuse_variable("APUS_CONFIG", to);
 	if (path && *path)
 		result = apply_file(d, APUS_CONFIG_APPLICATION, path,
 				    (struct apus_ctl_complaint){reason, sizeof(reason)});
@@ -475,10 +487,6 @@ static int load_environment(struct apus_config *config, bool reads_file,
 
 	if (!config)
 		return apus_ctl_complain(to, APUS_EINVAL, "a configuration is needed");
-	/* Settings name libraries to load and files to write: a privileged program must not take
-	 * them from its caller. */
-	if (getauxval(AT_SECURE))
-		return 0;
 	d = begin(config);
 	return d ? finish(d, config, apply_environment(d, reads_file, to)) : out_of_memory(to);
 }

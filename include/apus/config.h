@@ -63,8 +63,8 @@ APUS_API int apus_config_load(struct apus_config *config, const char *path, char
  * Applies the environment, as apus_participant_create() does for a NULL configuration: first the
  * file that APUS_CONFIG names, then apus_config_load_variables(). Call it after your own
  * apus_config_set() calls to let users override them, or before to have the last word.
- * A set-uid or otherwise privileged program (AT_SECURE) ignores the environment.
- * No other thread may change the environment meanwhile. Returns as apus_config_load(); on failure
+ * No other thread may change the environment meanwhile. Returns as apus_config_load(), or APUS_EPERM
+ * if such a variable is set for a set-uid or otherwise privileged program (AT_SECURE). On failure
  * nothing has changed.
  */
 APUS_API int apus_config_load_environment(struct apus_config *config, char *error,

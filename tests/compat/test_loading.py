@@ -42,14 +42,29 @@ class Loading(unittest.TestCase):
             self.assertEqual(library.apus_participant_destroy(participant), 0)
             _ctypes.dlclose(library._handle)
 
-    def test_only_enforced_ros_security_refuses_a_participant(self):
+    def test_ros_security_without_an_enclave_runs_only_if_permissive(self):
         library = ctypes.CDLL(LIBRARIES[0])
-        for enable, strategy, expected in (("true", "Enforce", -18), ("true", "Permissive", 0),
-                                           ("false", "Enforce", 0)):
+        for enable, strategy, expected in (("true", "Enforce", -18), ("true", "Permissive", 0), ("true", "", -18),
+                                           ("true", "enforce", -18), ("True", "Permissive", -18), ("1", "", -18),
+                                           ("true\r", "", -18), ("false", "Enforce", 0), ("False", "", 0)):
             with mock.patch.dict(os.environ, ROS_SECURITY_ENABLE=enable, ROS_SECURITY_STRATEGY=strategy):
                 code, participant, why = create(library)
             self.assertEqual((code, "DDS Security" in why), (expected, expected != 0))
             library.apus_participant_destroy(participant)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_a_privileged_program_refuses_the_settings_that_it_cannot_trust(self):
+        """The kernel marks a program whose real and effective groups differ as it does one with file capabilities."""
+        program = f"""import ctypes
+why, library = ctypes.create_string_buffer(640), ctypes.CDLL({LIBRARIES[0]!r})
+library.apus_config_create.restype = ctypes.c_void_p
+print(library.apus_config_load_environment(ctypes.c_void_p(library.apus_config_create()), why, ctypes.c_size_t(640)))
+print(why.value.decode())"""
+        for variables, expected in (({}, "0\n"), ({"APUS_CONFIG": "/dev/null"}, "-18\nAPUS_CONFIG is set"),
+                                    ({"APUS_DOMAIN": "7"}, "-18\nAPUS_DOMAIN is set"), ({"APUS_OTHER": "7"}, "0\n")):
+            said = subprocess.check_output([sys.executable, "-c", program], env=variables, text=True,
+                                           preexec_fn=lambda: os.setregid(65534, 0))
+            self.assertTrue(said.startswith(expected), said)
 
 
 if __name__ == "__main__":

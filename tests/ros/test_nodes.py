@@ -190,5 +190,9 @@ def test_the_control_loop_answers_without_allocating(rig):
     assert "allocated" not in loop.stop().err, loop.err
 
 
+def test_a_misspelt_restriction_to_this_host_is_refused(rig):
+    assert "use 1 or 0" in apus(rig, "ls", ROS_LOCALHOST_ONLY="true").wait(2).err
+
+
 if __name__ == "__main__":
     main(globals())
