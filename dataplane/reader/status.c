@@ -80,7 +80,7 @@ void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes)
 	if (warns(r, APUS_DP_REFUSED_NOT))
 		apus_warn(
 			"reader \"%s\": dropped a sample of %zu bytes, more than max_sample_bytes "
-			"(%u); raise it in the QoS or set sample.bytes%s",
+			"(%u); raise it in the QoS, up to 1 GiB%s",
 			r->topic, bytes, r->config.payload_bytes_max,
 			r->config.type && r->config.payload_bytes_max ==
 						  apus_wire_longest_payload(r->config.type)

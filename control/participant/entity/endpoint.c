@@ -118,7 +118,7 @@ int apus_ctl_check_room(const struct apus_participant *p, const char *topic,
 		return 0;
 	return apus_fail(
 		APUS_ELIMIT,
-		"%s \"%s\": every sample has %zu bytes, more than max_sample_bytes (%u); raise it in the QoS or set sample.bytes",
+		"%s \"%s\": every sample has %zu bytes, more than max_sample_bytes (%u); raise it in the QoS, up to 1 GiB",
 		is_writer ? "writer" : "reader", topic, bytes, room);
 }
 
