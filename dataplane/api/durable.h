@@ -24,8 +24,8 @@ struct apus_dp_unconfirmed {
 uint32_t apus_dp_durable_quorum(const struct apus_writer *w);
 /** Sends what waits in a batch, and requests acknowledgements. */
 struct apus_dp_unconfirmed apus_dp_durable_flush(struct apus_writer *w);
-/** The stores have answered for those samples. */
-void apus_dp_durable_confirm(struct apus_writer *w, struct apus_dp_unconfirmed samples);
+/** The stores have answered for those samples. Returns false, once, if the writer has dropped one before. */
+bool apus_dp_durable_confirm(struct apus_writer *w, struct apus_dp_unconfirmed samples);
 /** True if a reader is matched, and has acknowledged all up to `seq`. */
 bool apus_dp_durable_is_acked(struct apus_writer *w, const struct apus_guid *reader, apus_seq seq);
 /** The same, with a HEARTBEAT if it has not. A negative `*seq` becomes the last sample sent. */

@@ -22,12 +22,18 @@ struct apus_dp_unconfirmed apus_dp_durable_flush(struct apus_writer *w)
 	return samples;
 }
 
-void apus_dp_durable_confirm(struct apus_writer *w, struct apus_dp_unconfirmed samples)
+bool apus_dp_durable_confirm(struct apus_writer *w, struct apus_dp_unconfirmed samples)
 {
+	bool is_whole;
+
 	apus_dp_writer_turn(w);
-	if (samples.last == w->dp->seq.last)
+	is_whole = !w->dp->stores.has_loss;
+	if (samples.last == w->dp->seq.last) {
 		w->dp->stores.unchecked_bytes = 0;
+		w->dp->stores.has_loss = false;
+	}
 	apus_dp_worker_end_turn(w->worker);
+	return is_whole;
 }
 
 /* A reader has acknowledged only what is in its history, on every route. */

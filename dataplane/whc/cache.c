@@ -326,6 +326,8 @@ uint32_t apus_dp_cache_evict(struct apus_dp_cache *cache, apus_seq acked)
 			apus_dp_cache_unregister(cache, idx);
 			continue;
 		}
+		if (inst->count && cache->entries[inst->newest].seq > cache->evicted_seq)
+			cache->evicted_seq = cache->entries[inst->newest].seq;
 		while (inst->count)
 			apus_dp_cache_remove(cache, inst->oldest);
 		apus_dp_keytable_remove(&cache->keys, idx);
@@ -385,7 +387,7 @@ static APUS_ALWAYS_INLINE void leave_instance(struct apus_dp_cache *cache, uint3
 	uint32_t *link = &inst->oldest;
 
 	apus_invariant(inst->count && cache->count >= inst->count);
-	/* Only a lifespan removes a sample that is not the oldest of its instance. */
+	/* A lifespan or an extra unregister removes a sample that is not the oldest of its instance. */
 	for (; APUS_UNLIKELY(*link != slot); link = &cache->entries[*link].link)
 		if (inst->newest == slot && cache->entries[*link].link == slot)
 			inst->newest = *link;
@@ -506,6 +508,16 @@ uint32_t apus_dp_cache_link(struct apus_dp_cache *cache, const uint32_t *slots,
 	if (replaced_count)
 		remove_replaced(cache, replaced, replaced_count);
 	return replaced_count;
+}
+
+void apus_dp_cache_link_extra(struct apus_dp_cache *cache, uint32_t slot)
+{
+	struct apus_dp_cache_instance *inst = &cache->instances[cache->entries[slot].instance_idx];
+
+	apus_invariant(inst->count && inst->count == cache->limits.depth);
+	cache->entries[inst->newest].link = slot;
+	inst->newest = slot;
+	inst->count++;
 }
 
 /* Removes the samples up to `seq` from the first chunk of the order. Returns how many. */

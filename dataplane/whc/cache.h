@@ -114,6 +114,7 @@ struct apus_dp_cache {
 	uint32_t slot_count, slots_used;    /* slots from slots_used on have never been acquired */
 	uint32_t first_listed, last_listed, listed_count;
 	uint32_t unchecked;         /* see check.c */
+	apus_seq evicted_seq;       /* the highest of an evicted instance; see writer/stored.c */
 	struct apus_mono *expiries; /* by slot */
 	uint32_t *loans;            /* buckets by address: slot + 1 */
 	uint32_t repeat_count;
@@ -305,6 +306,9 @@ static APUS_ALWAYS_INLINE void apus_dp_cache_append(struct apus_dp_cache *cache,
  *  removed for them. */
 uint32_t apus_dp_cache_link(struct apus_dp_cache *cache, const uint32_t *slots,
 			    const uint32_t *instances, uint32_t count);
+
+/** The same for one sample that replaces none. Its instance must have `depth` samples, and then has one more. */
+void apus_dp_cache_link_extra(struct apus_dp_cache *cache, uint32_t slot);
 
 /** Notes that an instance has been unregistered. */
 void apus_dp_cache_unregister(struct apus_dp_cache *cache, uint32_t instance_idx);

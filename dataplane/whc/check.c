@@ -63,7 +63,9 @@ static void check_instance(const struct apus_dp_cache *c, uint32_t idx)
 		apus_invariant(e->instance_idx == idx && !e->detached);
 		apus_invariant(left == 1 ? slot == inst->newest : e->seq < c->entries[e->link].seq);
 	}
-	apus_invariant(!c->limits.depth || inst->count <= c->limits.depth);
+	apus_invariant(!c->limits.depth || inst->count <= c->limits.depth ||
+		       (inst->count == c->limits.depth + 1 &&
+			c->entries[inst->newest].kind == APUS_UNREGISTER));
 	apus_invariant(inst->is_listed || !inst->unregistered);
 }
 

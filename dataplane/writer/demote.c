@@ -97,6 +97,8 @@ bool apus_dp_writer_give_up_instance(struct apus_dp_writer *w)
 	    !may_lose(w, first->newest) ||
 	    apus_dp_writer_owes_stores(w, w->cache.entries[first->newest].seq))
 		return false;
+	w->cache.evicted_seq =
+		apus_seq_max(w->cache.evicted_seq, w->cache.entries[first->newest].seq);
 	while (first->count)
 		apus_dp_writer_drop_unacked(w, first->oldest);
 	return true;

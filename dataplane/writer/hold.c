@@ -4,6 +4,7 @@
  * the publisher. They wait in the history behind `handed`, and then leave as batches like any others.
  */
 #include "dataplane/writer/write.h"
+#include "dataplane/writer/stored.h"
 
 #define NONE APUS_SHM_NO_SLOT
 
@@ -112,7 +113,10 @@ void apus_dp_writer_hold(struct apus_dp_writer *w, uint32_t slot, struct apus_mo
 	    c->entries[c->instances[idx].oldest].seq > w->seq.sent)
 		apus_dp_writer_serve(w, now);
 	apus_dp_cache_append(c, &slot, 1);
-	apus_dp_writer_store(w, slot, idx);
+	if (apus_dp_writer_keeps_value(w, &c->entries[slot]))
+		apus_dp_cache_link_extra(c, slot);
+	else
+		apus_dp_writer_store(w, slot, idx);
 	w->seq.last++;
 	w->held_bytes += c->entries[slot].payload_bytes;
 	if (apus_dp_writer_is_suspended(w))

@@ -4,6 +4,8 @@
 
 #include "dataplane/writer/internal.h"
 
+#include <sys/param.h>
+
 /* What a history without a declared length keeps for late joiners. */
 #define KEPT_SAMPLES 262144
 #define KEPT_BYTES   ((uint64_t)64 << 20)
@@ -19,11 +21,50 @@ static bool may_go(struct apus_dp_writer *w, uint32_t slot)
 	       apus_dp_writer_may_give_up(w, seq);
 }
 
-void apus_dp_writer_note_stored(struct apus_dp_writer *w, struct apus_dp_entry *e)
+bool apus_dp_writer_can_spare(const struct apus_dp_writer *w)
 {
 	const struct apus_dp_cache *c = &w->cache;
+
+	return c->limits.grows & APUS_GROWS_SAMPLES && c->keys.count < c->limits.max_instances &&
+	       c->count < MIN(KEPT_SAMPLES, c->limits.max_samples) &&
+	       (!c->count || c->end_bytes - c->entries[c->head].offset_bytes < KEPT_BYTES);
+}
+
+bool apus_dp_writer_keeps_value(struct apus_dp_writer *w, const struct apus_dp_entry *e)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	const struct apus_dp_entry *oldest;
+
+	if (e->kind != APUS_UNREGISTER || !w->config.is_stored ||
+	    !apus_dp_cache_would_replace(c, e->instance_idx))
+		return false;
+	oldest = &c->entries[c->instances[e->instance_idx].oldest];
+	if (oldest->kind == APUS_UNREGISTER || apus_dp_writer_is_stored(w, oldest->seq))
+		return false;
+	w->stores.has_loss |= c->count > c->limits.max_samples;
+	return c->count <= c->limits.max_samples;
+}
+
+static void replace_extra(struct apus_dp_writer *w, uint32_t slot)
+{
+	/* KEEP_LAST must not replace a sample that is held. */
+	if (w->cache.entries[slot].seq > w->seq.sent)
+		apus_dp_writer_serve(w, apus_mono_now());
+	apus_dp_writer_replace(w, slot);
+}
+
+void apus_dp_writer_note_stored(struct apus_dp_writer *w, struct apus_dp_entry *e)
+{
+	struct apus_dp_cache *c = &w->cache;
 	const struct apus_dp_cache_instance *instance = &c->instances[e->instance_idx];
 
+	/* A store that comes later acknowledges those numbers too. */
+	if (APUS_UNLIKELY(c->evicted_seq)) {
+		w->stores.has_loss |= !apus_dp_writer_is_stored(w, c->evicted_seq);
+		c->evicted_seq = 0;
+	}
+	if (APUS_UNLIKELY(instance->count > c->limits.depth && c->limits.depth))
+		replace_extra(w, instance->newest);
 	/* An unregister carries the dispose that it replaces, unless that is stored. The writers of a stream
 	 * must send equal changes, whatever each has had confirmed. */
 	if (e->kind == APUS_UNREGISTER && c->limits.depth && instance->count && !w->number &&

@@ -2,7 +2,10 @@
 /*
  * The history of a TRANSIENT or PERSISTENT writer. With KEEP_ALL it would fill for good, so it gives up
  * the old samples that enough stores have, unless it must wait for a reader that lacks them. Each instance
- * keeps its last sample. The calls need the worker lock.
+ * keeps its last sample.
+ *
+ * With KEEP_LAST an unregister must not replace a value that the stores lack. It becomes an *extra* sample beyond
+ * the depth, which the next change of the instance replaces. The calls need the worker lock.
  */
 #ifndef APUS_DATAPLANE_WRITER_STORED_H
 #define APUS_DATAPLANE_WRITER_STORED_H
@@ -18,7 +21,7 @@ struct apus_dp_stores {
 
 /** Adds a store, and returns the size of the set. */
 uint32_t apus_dp_stores_add(struct apus_dp_stores *set, uint32_t id);
-/** True if a sample is not stored yet, and the application relies on the stores. */
+/** True if a sample is not stored yet, and the writer must keep it for the stores. */
 bool apus_dp_writer_owes_stores(struct apus_dp_writer *w, apus_seq seq);
 /** Whether as many stores as the writer needs have confirmed everything up to `seq`. */
 bool apus_dp_writer_is_stored(struct apus_dp_writer *w, apus_seq seq);
@@ -26,6 +29,10 @@ bool apus_dp_writer_is_stored(struct apus_dp_writer *w, apus_seq seq);
 apus_seq apus_dp_writer_evictable(struct apus_dp_writer *w);
 /** Notes a sample that is about to enter the history. */
 void apus_dp_writer_note_stored(struct apus_dp_writer *w, struct apus_dp_entry *e);
+/** True if a change that has just been appended is to be extra. Notes the loss if there is no room for that. */
+bool apus_dp_writer_keeps_value(struct apus_dp_writer *w, const struct apus_dp_entry *e);
+/** True if the history may grow for samples that only a later store could want. */
+bool apus_dp_writer_can_spare(const struct apus_dp_writer *w);
 /** Drops one sample of a full history, for a write to that instance. Returns false if none may go. */
 bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx);
 

@@ -32,13 +32,14 @@ bool apus_dp_writer_is_stored(struct apus_dp_writer *w, apus_seq seq)
 	return seq <= w->stores.stored;
 }
 
-/* Other writers work without any store, so they must not fill up with unregistered instances. */
+/* A writer that does not rely on stores must not fill up with unregistered instances. */
 bool apus_dp_writer_owes_stores(struct apus_dp_writer *w, apus_seq seq)
 {
 	const struct apus_dp_writer_config *c = &w->config;
 
 	return c->is_stored && c->reliable &&
-	       (w->stores.confirms || c->stores > 1 || c->waits_for_stores_only) &&
+	       (w->stores.confirms || c->stores > 1 || c->waits_for_stores_only ||
+		apus_dp_writer_can_spare(w)) &&
 	       !apus_dp_writer_is_stored(w, seq);
 }
 

@@ -140,7 +140,7 @@ static int64_t count_room(const struct apus_dp_writer *w)
 		return limit - w->cache.count;
 	if (!l->depth)
 		return limit - apus_seq_max(w->cache.count, w->seq.last - w->seq.min_acked);
-	return (uint64_t)l->depth * l->max_instances <= l->max_samples
+	return ((uint64_t)l->depth + w->config.is_stored) * l->max_instances <= l->max_samples
 		       ? INT32_MAX
 		       : l->max_samples - w->cache.count;
 }
@@ -271,10 +271,18 @@ void apus_dp_writer_add_details(struct apus_dp_writer *w, struct apus_dp_entry *
 int apus_dp_writer_write(struct apus_dp_writer *w, uint32_t slot,
 			 const struct apus_dp_write *change, struct apus_mono now)
 {
-	const int idx = admit(w, change, now);
-	struct apus_dp_entry *e = &w->cache.entries[slot];
-	const uint32_t steps = w->plan.steps;
+	/* Such a change must find its instance complete, and only a held one can be extra (stored.h). */
+	const bool may_be_extra = APUS_UNLIKELY(change->kind == APUS_UNREGISTER) &&
+				  w->config.is_stored && w->cache.limits.depth;
+	struct apus_dp_entry *e;
+	uint32_t steps;
+	int idx;
 
+	if (may_be_extra)
+		apus_dp_writer_close_batch(w, now);
+	idx = admit(w, change, now);
+	e = &w->cache.entries[slot];
+	steps = w->plan.steps | (may_be_extra ? APUS_DP_WRITE_HOLD : 0);
 	apus_invariant(apus_dp_writer_has_fresh_plan(w));
 	if (idx < 0)
 		return idx;

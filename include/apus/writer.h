@@ -193,9 +193,10 @@ APUS_API int apus_discard_loan(struct apus_writer *writer, void *sample);
 
 /**
  * Waits until a store has synced all samples written before the call to its disk, or as many stores as the
- * writer's option `stores` says. A new writer first waits for a store to match it. Returns 0, also for a writer
- * below TRANSIENT; APUS_ENOENT if no store has matched the writer, or the writer is best-effort; APUS_ELOST
- * if its stores have all left or died; APUS_ELIMIT, once, if a sample was too large for them; APUS_EEXIST
+ * writer's option `stores` says. A new writer first waits for a store to match it. Returns 0; APUS_ENOENT if no
+ * store has matched the writer, or the writer is best-effort or below TRANSIENT; APUS_ELOST if its stores have
+ * all left or died, and once if its full history has dropped an unregistered instance that they lack;
+ * APUS_ELIMIT, once, if a sample was too large for them; APUS_EEXIST
  * if the writer's stream has other samples under its numbers; APUS_ETIMEDOUT, APUS_EDEADLK, APUS_EINVAL or
  * APUS_ECLOSED. Any thread.
  */

@@ -189,7 +189,10 @@ class Writer(Endpoint[T]):
         await self._wait_async("wait_acked", Deadline(timeout))
 
     def wait_stored(self, timeout: float | None = None) -> None:
-        """Waits until a store has synced the samples written so far to its disk."""
+        """Waits until a store has synced the samples written so far to its disk.
+
+        Raises NotFoundError without a store, and for a writer that is best effort or below TRANSIENT.
+        """
         Deadline(timeout).block(self._handle, "wait_stored")
 
     async def wait_stored_async(self, timeout: float | None = None) -> None:

@@ -238,6 +238,7 @@ struct inquiry {
 	struct apus_dp_unconfirmed samples;
 	uint32_t limit_bytes;         /* of a store that has skipped that sample */
 	struct apus_dp_stores stores; /* that have them all */
+	bool has_loss;                /* the writer has dropped one before they had it */
 };
 
 /* Returns 0 if enough stores have all samples, APUS_ELIMIT if the others have skipped one, APUS_ETIMEDOUT if a
@@ -281,7 +282,7 @@ static int inquire(struct apus_writer *w, struct inquiry *q)
 	else
 		rc = apus_dp_durable_quorum(w) ? ask_stores(w, q) : APUS_ENOENT;
 	if (rc == 0 || rc == APUS_ELIMIT)
-		apus_dp_durable_confirm(w, q->samples);
+		q->has_loss = !apus_dp_durable_confirm(w, q->samples);
 	if (w->answers)
 		rc = check_conflict(w, rc);
 	pthread_mutex_unlock(&p->lock);
@@ -330,19 +331,30 @@ int apus_writer_wait_stored_step(struct apus_writer *writer, struct apus_wait_st
 	pthread_mutex_lock(&writer->participant->lock);
 	is_needed = needs_store(writer);
 	pthread_mutex_unlock(&writer->participant->lock);
+	if (!is_needed)
+		return apus_fail(
+			APUS_ENOENT,
+			"writer \"%s\": no store keeps its samples; make its durability TRANSIENT or PERSISTENT",
+			writer->topic);
 	wait = apus_dp_writer_wait(writer);
 	if (state->has_seq)
 		q.samples = (struct apus_dp_unconfirmed){.last = state->seq,
 							 .largest_bytes = state->largest_bytes};
-	else if (is_needed)
+	else
 		q.samples = apus_dp_durable_flush(writer);
 	*state = (struct apus_wait_state){
 		.seq = q.samples.last, .largest_bytes = q.samples.largest_bytes, .has_seq = true};
-	while (is_needed) {
+	for (;;) {
 		const int rc = inquire(writer, &q);
 		struct apus_mono due = {writer->answers ? apus_mono_now().ns + CONFLICT_NS
 							: INT64_MAX};
 
+		if (rc == 0 && q.has_loss)
+			return apus_fail(
+				APUS_ELOST,
+				"writer \"%s\": its full history has dropped unregistered instances before a store had them; "
+				"write them again, and wait for the store before you unregister",
+				writer->topic);
 		if (rc == 0 || rc == APUS_EEXIST)
 			return rc;
 		if (rc == APUS_ELIMIT)
@@ -363,7 +375,6 @@ int apus_writer_wait_stored_step(struct apus_writer *writer, struct apus_wait_st
 		}
 		apus_dp_wait(&wait, apus_mono_before(due, deadline) ? due : deadline);
 	}
-	return 0;
 }
 
 void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w)

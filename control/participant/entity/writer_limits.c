@@ -5,6 +5,8 @@
 #include "control/participant/shm/shm.h"
 
 /* The ceilings of limits that follow use. The memory budget is usually reached first. */
+#include <sys/param.h>
+
 #define SAMPLE_BYTES_MAX (UINT32_C(256) << 20)
 #define INSTANCES_MAX    (UINT32_C(1) << 24)
 #define SAMPLES_MAX      (UINT32_C(1) << 28)
@@ -93,6 +95,9 @@ void apus_ctl_writer_limits(const struct apus_participant *p, const struct apus_
 		if (l->attached_slots || (count_is_set && (l->depth || per_instance_is_set)))
 			l->grows &= ~(uint32_t)APUS_GROWS_SAMPLES;
 	}
+	/* Each instance may have an extra unregister (dataplane/writer/stored.h). */
+	if (c->is_stored && l->depth && l->grows & APUS_GROWS_SAMPLES)
+		l->max_samples = MIN(l->max_samples + l->max_instances, SAMPLES_MAX);
 	if (c->role == APUS_DP_WRITES_REPLIES)
 		divide_among_clients(l);
 	/* A longer KEEP_ALL history has another sample to give up than the one that is being sent. */
