@@ -2,6 +2,8 @@
 /* Captures the arguments of a printf call, and formats them later; see message.h. */
 #include "base/message.h"
 
+#include "base/shared/utf8.h"
+
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -124,15 +126,16 @@ static void append(struct output *out, const char *text, size_t bytes)
 
 static void append_escaped(struct output *out, const char *text)
 {
-	for (; *text; text++) {
-		unsigned char byte = (unsigned char)*text;
+	while (*text) {
+		const size_t length = apus_utf8_printable(text);
 		char escape[8];
 
-		if (byte >= 0x20 && byte != 0x7f)
-			append(out, text, 1);
+		if (length)
+			append(out, text, length);
 		else
 			append(out, escape,
-			       (size_t)snprintf(escape, sizeof(escape), "\\x%02x", byte));
+			       (size_t)snprintf(escape, sizeof(escape), "\\x%02x", (uint8_t)*text));
+		text += length ? length : 1;
 	}
 }
 

@@ -50,7 +50,29 @@ def test_participants_are_found(rig):
 
 def test_top_shows_a_rate(rig):
     rig.start("pub", "Square", json.dumps(shape("RED", 1)), "--rate", 200, "--count", 99999)
-    wait_for(lambda: re.search(r"writer Square +0 +[1-9]", rig.run("top", "--count", 2, "--interval", 200).out), "rate")
+    wait_for(lambda: re.search(r"writer Square +0 +[1-9]", rig.run("top", "--count", 1, "--interval", 200).out), "rate")
+    first, second = re.findall(r"writer Square +0 +(\S+)", rig.run("top", "--count", 2, "--interval", 200).out)
+    assert first == "-" and second.isdigit(), (first, second)
+
+
+def test_the_text_of_a_peer_stays_text(rig):
+    name, escaped = "N\x1b[31m\x9b31m\nM", r"N\x1b[31m\xc2\x9b31m\x0aM"
+    rig.start("pub", "Square", "--type-name", name, "--qos", "durability=transient_local").feed(shape("\x9b", 1))
+    rig.start("sub", "Square").says(escaped)
+    rig.start("sub", "Square", "--type", "Blob").says(escaped)
+    wait_for(lambda: escaped in rig.run("ls").out, "the type in the listing")
+    assert r'"\u009b"' in rig.subscribe("Square", 1, "--type-name", name, qos="durability=transient_local," + RELIABLE).wait().out
+    assert not any(c in process.out + process.err for process in rig.processes for c in "\x1b\x9b")
+
+
+def test_sub_prints_all_that_it_has_acknowledged(rig):
+    os.mkfifo(rig.dir / "pipe")
+    sub = rig.start("sub", "Square", "--type", "ShapeType", "--qos", RELIABLE, prefix=("sh", "-c", 'exec "$@" > pipe', "sh"))
+    with open(rig.dir / "pipe", "rb") as pipe:
+        rig.publish("Square", [shape("RED", x) for x in range(1000)])
+        sub.child.terminate()
+        equal(pipe.read().count(b"alive"), 1000)
+    sub.wait()
 
 
 def test_top_shows_the_path_and_its_limit(rig):

@@ -300,7 +300,9 @@ def settings(directory):
     _, listing, _ = run("config", "--set", "peers=127.0.0.1,127.0.0.1:7410", "--set", "lease=7s")
     code, again, err = run("config", "--config", file(listing))
     expect(code == 0 and values(again) == values(listing), f"config does not read its own listing: {err}")
-    expect("limits.matches = auto" in values(again), "a saved listing declares a limit")
+    expect("#limits.matches = auto" in values(again), "a saved listing declares a limit")
+    live = [line for line in run("config")[1].splitlines() if line and not line.startswith("#")]
+    expect(len(live) == len(run("config", "--changed", "--json")[1].splitlines()), f"defaults are live lines: {live}")
 
 
 def no_io_uring():

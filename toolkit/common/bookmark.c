@@ -15,6 +15,7 @@
 
 #include <apus/log.h>
 
+#include "toolkit/common/private_file.h"
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
 
@@ -83,8 +84,8 @@ static bool replace_file(struct bookmark *b)
 	snprintf(draft, sizeof(draft), "%s.apus-draft", real_path);
 	b->fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 	b->file_bytes = 0;
-	good = b->fd >= 0 && take_lock(b->fd) && write_line(b) && fsync(b->fd) == 0 &&
-	       rename(draft, real_path) == 0;
+	good = b->fd >= 0 && keep_private(b->fd) == 0 && take_lock(b->fd) && write_line(b) &&
+	       fsync(b->fd) == 0 && rename(draft, real_path) == 0;
 	close(old_fd);
 	return good;
 }

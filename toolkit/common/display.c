@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/shared/utf8.h"
+
 /* A name of 255 bytes that are all escaped fits. */
 #define BUFFER_BYTES 1032
 #define BUFFERS      8
@@ -20,41 +22,15 @@ static char *next_buffer(void)
 	return buffers[next++ % BUFFERS];
 }
 
-size_t utf8_length(const char *text)
-{
-	static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-	const uint8_t *at = (const uint8_t *)text;
-	size_t length = at[0] >= 0xf0 ? 4 : at[0] >= 0xe0 ? 3 : 2;
-	uint32_t code = at[0] & (0x7fu >> length);
-
-	if (at[0] < 0x80)
-		return 1;
-	if (at[0] < 0xc0 || at[0] > 0xf4)
-		return 0;
-	for (size_t i = 1; i < length; i++) {
-		if ((at[i] & 0xc0) != 0x80)
-			return 0;
-		code = code << 6 | (at[i] & 0x3fu);
-	}
-	return code < least[length] || code > 0x10ffff || (code >> 11) == 0x1b ? 0 : length;
-}
-
-static bool is_control(const char *text)
-{
-	const uint8_t *at = (const uint8_t *)text;
-
-	return at[0] < 0x20 || at[0] == 0x7f || (at[0] == 0xc2 && at[1] < 0xa0);
-}
-
 const char *shown(const char *text)
 {
 	char *out = next_buffer();
 	size_t at = 0;
 
 	while (*text && at < BUFFER_BYTES - 8) {
-		size_t length = utf8_length(text);
+		size_t length = apus_utf8_printable(text);
 
-		if (length == 0 || is_control(text)) {
+		if (length == 0) {
 			at += (size_t)snprintf(out + at, 5, "\\x%02x", (uint8_t)*text++);
 			continue;
 		}
@@ -84,11 +60,11 @@ void print_json_text(FILE *to, const char *text)
 	flockfile(to);
 	putc_unlocked('"', to);
 	while (*text) {
-		size_t length = utf8_length(text);
+		size_t length = apus_utf8_length(text, SIZE_MAX);
 
 		if (length == 0)
 			fputs("\\ufffd", to);
-		else if (is_control(text))
+		else if (apus_utf8_is_control(text))
 			fprintf(to, "\\u%04x", (uint8_t)text[length - 1]);
 		else if (*text == '"' || *text == '\\')
 			fprintf(to, "\\%c", *text);

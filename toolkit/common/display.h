@@ -8,9 +8,6 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/** The length of the UTF-8 character at `text`; 0 if the bytes there are not one. */
-size_t utf8_length(const char *text);
-
 /* The next two return one of eight buffers of the calling thread, which are used in turn. */
 
 /** A name for a terminal: control characters and bytes that are not UTF-8 become \xNN. */

@@ -6,9 +6,14 @@
 #include <string.h>
 
 #include <apus/log.h>
+#include <apus/observe.h>
 #include <apus/status.h>
 
+#include "toolkit/common/qos_words.h"
 #include "toolkit/common/terminal.h"
+
+/* Longer than a new writer searches for a store. */
+#define SEARCH_NS (7 * APUS_SECOND_NS)
 
 /* Where the counters of some names are summed. A row without a name ends a table. */
 struct wanted {
@@ -110,4 +115,32 @@ int losses_check_writer(struct apus_writer *writer)
 				       "demote.after, or leave it unset",
 				       apus_writer_topic(writer), given_up);
 	return EXIT_DONE;
+}
+
+static bool find_store(const struct apus_participant_info *p, void *is_found)
+{
+	*(bool *)is_found |= strncmp(p->name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
+	return true;
+}
+
+int losses_check_stored(struct apus_participant *participant, struct apus_writer *writer)
+{
+	const char *partitions[QOS_PARTITIONS_MAX];
+	uint64_t written = 0;
+	struct wanted table[] = {{"writer.written", &written}, {NULL, NULL}};
+	bool has_store = false;
+	struct apus_qos qos;
+	int rc;
+
+	apus_visit_writer_stats(writer, collect, table);
+	if (!written || apus_writer_qos(writer, &qos, partitions, QOS_PARTITIONS_MAX) != 0 ||
+	    qos.durability < APUS_TRANSIENT)
+		return EXIT_DONE;
+	/* No store confirms best-effort samples. */
+	if (qos.reliability != APUS_RELIABLE && apus_writer_matched(writer))
+		apus_visit_participants(participant, find_store, &has_store);
+	rc = has_store ? 0 : apus_writer_wait_stored(writer, SEARCH_NS);
+	apus_log_flush();
+	return rc == 0 ? EXIT_DONE
+		       : complain_failed("the samples are not stored: %s", apus_last_error(rc));
 }

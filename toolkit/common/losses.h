@@ -30,4 +30,7 @@ void losses_report(const struct reader_losses *losses);
  */
 int losses_check_writer(struct apus_writer *writer);
 
+/** Checks that the samples of a TRANSIENT or PERSISTENT writer have found a store, and returns an exit code. */
+int losses_check_stored(struct apus_participant *participant, struct apus_writer *writer);
+
 #endif

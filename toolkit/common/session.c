@@ -297,7 +297,7 @@ static bool print_others(const char *report, const char *other, const char *key,
 		if (!begins(line, key) || has_line(other, line) ||
 		    begins(line, "warning: not through shared memory: "))
 			continue;
-		snprintf(text, sizeof(text), "%s%.*s\n", prefix,
+		snprintf(text, sizeof(text), "%s%.*s", prefix,
 			 (int)strcspn(line + strlen(key), "\n"), line + strlen(key));
 		terminal_print(text);
 		any = true;

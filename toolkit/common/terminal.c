@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/shared/utf8.h"
+
 static const char *name = "apus";
 
 void terminal_set_name(const char *new_name)
@@ -22,12 +24,35 @@ void terminal_set_wording(terminal_wording *new_wording)
 	wording = new_wording;
 }
 
+void print_escaped(FILE *to, const char *text)
+{
+	while (*text) {
+		const size_t length = apus_utf8_printable(text);
+
+		if (length)
+			fwrite(text, 1, length, to);
+		else
+			fprintf(to, "\\x%02x", (uint8_t)*text);
+		text += length ? length : 1;
+	}
+}
+
 void terminal_print(const char *text)
 {
-	if (wording)
-		wording(stderr, text);
+	char *line = NULL;
+	size_t bytes;
+	FILE *memory = open_memstream(&line, &bytes);
+
+	if (memory) {
+		print_escaped(memory, text);
+		fputc('\n', memory);
+		fclose(memory);
+	}
+	if (wording && line)
+		wording(stderr, line);
 	else
-		fputs(text, stderr);
+		fputs(line ? line : "no memory\n", stderr);
+	free(line);
 }
 
 static bool coloured(FILE *stream)
@@ -56,7 +81,6 @@ static void say(enum ink colour, const char *format, va_list args)
 	flockfile(stderr);
 	fprintf(stderr, "%s%s:%s ", ink(stderr, colour), name, ink(stderr, INK_NONE));
 	terminal_print(text ? text : "no memory");
-	fputc('\n', stderr);
 	funlockfile(stderr);
 	free(text);
 }

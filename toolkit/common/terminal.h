@@ -36,7 +36,9 @@ void terminal_set_name(const char *name);
 typedef void terminal_wording(FILE *to, const char *text);
 /** Passes all complaints and notes through `wording` from now on. Before threads are started. */
 void terminal_set_wording(terminal_wording *wording);
-/** Prints a text on stderr in that wording. */
+/** Prints text that a peer or a file may have chosen. Control characters and bytes that are not UTF-8 become \xNN. */
+void print_escaped(FILE *to, const char *text);
+/** Prints such a text as a line on stderr, in that wording. */
 void terminal_print(const char *text);
 
 /** Prints one complaint as a line on stderr. Returns EXIT_USAGE, for `return complain(…)`. */

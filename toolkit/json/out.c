@@ -3,6 +3,7 @@
  * Samples to JSON text. Written by hand rather than through a JSON library: no allocation a sample,
  * 64-bit integers exact, and the order of members that of the type.
  */
+#include "base/shared/utf8.h"
 #include "toolkit/json/base64.h"
 #include "toolkit/json/json.h"
 #include "toolkit/json/value.h"
@@ -54,36 +55,19 @@ __attribute__((format(printf, 2, 3))) static void putf(struct text_out *o, const
 	put(o, buffer, (size_t)n);
 }
 
-/* Bytes of the well-formed UTF-8 sequence at `s` (RFC 3629), 0 if there is none. */
-static size_t utf8_length(const uint8_t *s, size_t left)
-{
-	size_t n = s[0] < 0x80 ? 1 : s[0] < 0xc2 ? 0 : s[0] < 0xe0 ? 2 : s[0] < 0xf0 ? 3 : 4;
-
-	if (n == 0 || n > left || s[0] > 0xf4)
-		return 0;
-	for (size_t i = 1; i < n; i++)
-		if ((s[i] & 0xc0) != 0x80)
-			return 0;
-	/* overlong forms, surrogates, beyond U+10FFFF */
-	if ((s[0] == 0xe0 && s[1] < 0xa0) || (s[0] == 0xed && s[1] > 0x9f) ||
-	    (s[0] == 0xf0 && s[1] < 0x90) || (s[0] == 0xf4 && s[1] > 0x8f))
-		return 0;
-	return n;
-}
-
 static void print_string(struct text_out *o, const char *chars, size_t length)
 {
 	const uint8_t *s = (const uint8_t *)chars;
 
 	put(o, "\"", 1);
 	for (size_t i = 0, n; i < length; i += n ? n : 1) {
-		n = utf8_length(s + i, length - i);
+		n = apus_utf8_length(chars + i, length - i);
 		if (n == 0)
 			put(o, "\\ufffd", 6);
 		else if (s[i] == '"' || s[i] == '\\')
 			putf(o, "\\%c", s[i]);
-		else if (s[i] < 0x20 || s[i] == 0x7f)
-			putf(o, "\\u%04x", s[i]);
+		else if (apus_utf8_is_control(chars + i))
+			putf(o, "\\u%04x", s[i + n - 1]);
 		else
 			put(o, chars + i, n);
 	}

@@ -67,8 +67,8 @@ static void print_text(const struct entry *e)
 	if (is_set)
 		printf("# set by %.*s\n", (int)strcspn(e->place, "\r\n"), e->place);
 	/* Setting a default is a choice: it declares a size, or overrides a variable of ROS. */
-	printf("%s%s%s = ", ink(stdout, is_set ? INK_GOOD : INK_STRONG),
-	       is_set || e->is_undeclared ? "" : "#", s->name);
+	printf("%s%s%s = ", ink(stdout, is_set ? INK_GOOD : INK_STRONG), is_set ? "" : "#",
+	       s->name);
 	print_value(e->is_undeclared ? "auto" : e->value);
 	printf("%s\n\n", ink(stdout, INK_NONE));
 }

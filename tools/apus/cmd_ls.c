@@ -197,17 +197,10 @@ static void json_type(const struct apus_endpoint_info *e, const char *idl, const
 
 /* ---- text --------------------------------------------------------------------------------------- */
 
-/* Names and expressions come from strangers: what could move the cursor is shown as '?'. */
-static void put_safe(const char *text)
-{
-	for (; *text; text++)
-		putchar((unsigned char)*text < ' ' || *text == 127 ? '?' : *text);
-}
-
 static void text_coloured(enum ink colour, const char *text)
 {
 	fputs(ink(stdout, colour), stdout);
-	put_safe(text);
+	print_escaped(stdout, text);
 	fputs(ink(stdout, INK_NONE), stdout);
 }
 
@@ -228,14 +221,14 @@ static void text_participant(const struct listed_participant *listed)
 	fputs("participant ", stdout);
 	text_coloured(INK_NAME, guid_to_text(&p->guid, guid));
 	fputs("  ", stdout);
-	put_safe(p->vendor);
+	print_escaped(stdout, p->vendor);
 	if (*p->name) {
 		fputs("  ", stdout);
 		text_coloured(INK_STRONG, p->name);
 	}
 	if (listed->process_id) {
 		fputs("  ", stdout);
-		put_safe(listed->program);
+		print_escaped(stdout, listed->program);
 		printf(" (pid %u)", listed->process_id);
 	}
 	printf("  lease %s%s\n", duration_to_text(p->lease_ns, lease),
@@ -256,12 +249,12 @@ static void text_filter(const struct apus_endpoint_info *e)
 	if (!e->filter_expression && !e->filter_class)
 		return;
 	fputs("        filter ", stdout);
-	put_safe(e->filter_class ? e->filter_class : "?");
+	print_escaped(stdout, e->filter_class ? e->filter_class : "?");
 	fputs(": ", stdout);
 	text_coloured(INK_GOOD, e->filter_expression ? e->filter_expression : "");
 	for (uint32_t i = 0; i < e->filter_parameter_count; i++) {
 		printf("  %%%u = ", i);
-		put_safe(e->filter_parameters[i]);
+		print_escaped(stdout, e->filter_parameters[i]);
 	}
 	putchar('\n');
 }
@@ -273,10 +266,10 @@ static void text_endpoint(const struct apus_endpoint_info *e)
 	printf("  %s ", e->is_writer ? "writer" : "reader");
 	text_coloured(INK_NAME, guid_to_text(&e->guid, guid));
 	fputs("  ", stdout);
-	put_safe(e->type_name);
+	print_escaped(stdout, e->type_name);
 	fputs("  ", stdout);
 	qos_to_words(e->qos, e->is_writer, words, sizeof(words));
-	put_safe(words);
+	print_escaped(stdout, words);
 	putchar('\n');
 	text_filter(e);
 	text_locators(e->locators, e->locator_count);
@@ -294,7 +287,7 @@ static void text_mismatch(const struct apus_endpoint_info *writer,
 	text_coloured(INK_BAD, policy);
 	if (*why) {
 		fputs(": ", stdout);
-		put_safe(why);
+		print_escaped(stdout, why);
 	}
 	putchar('\n');
 }
@@ -323,10 +316,10 @@ static void text_route(const struct apus_endpoint_info *writer,
 static void text_type(const struct apus_endpoint_info *e, const char *idl, const char *why)
 {
 	fputs("  type ", stdout);
-	put_safe(e->type_name);
+	print_escaped(stdout, e->type_name);
 	if (!idl) {
 		fputs(" is not told: ", stdout);
-		put_safe(why);
+		print_escaped(stdout, why);
 		putchar('\n');
 		return;
 	}

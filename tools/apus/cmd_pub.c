@@ -101,6 +101,7 @@ struct publisher {
 	struct buffer arena;
 
 	int64_t written;
+	bool is_stored;
 	uint64_t last_number;
 	int64_t next_ns; /* when the next sample is due */
 };
@@ -364,12 +365,13 @@ static int wait_acked(struct publisher *p, uint32_t count)
 	return apus_writer_wait_acked(p->writer, SLICE_NS);
 }
 
-/* A writer that never had a store logs a warning, and fails only if the options ask for stores. */
+/* Unless the options ask for stores, a writer without one first serves its readers and lingers. */
 static int wait_stored(struct publisher *p, uint32_t count)
 {
 	int rc = apus_writer_wait_stored(p->writer, SLICE_NS);
 
 	(void)count;
+	p->is_stored = rc == 0;
 	return rc == APUS_ENOENT && !p->values->stores && !p->values->stores_only ? 0 : rc;
 }
 
@@ -422,7 +424,7 @@ static int publish(struct publisher *p, const struct apus_qos *qos)
 	p->next_ns = session_now_ns();
 	if (rc == EXIT_DONE)
 		rc = p->sample_count ? write_words(p) : write_stdin(p);
-	/* Under KEEP_LAST an unregister replaces the value that the store is to keep. */
+	/* In a declared KEEP_LAST history, an unregister may replace the value that the store is to keep. */
 	if (rc == EXIT_DONE && p->values->endings.count)
 		rc = wait_for(p, wait_stored, 0, unfinished);
 	if (rc == EXIT_DONE)
@@ -440,6 +442,8 @@ static int publish(struct publisher *p, const struct apus_qos *qos)
 		note("%lld samples written", (long long)p->written);
 	if (rc == EXIT_DONE)
 		linger(p);
+	if (rc == EXIT_DONE && !p->is_stored)
+		rc = losses_check_stored(p->session.participant, p->writer);
 	return rc;
 }
 
@@ -550,7 +554,8 @@ const struct command cmd_pub = {
 	"Write samples into a topic.",
 	"Samples are JSON objects on the command line, else one a line on stdin.\n"
 	"Ends when all are written and, if reliable, acknowledged by all matched readers.\n"
-	"Fails if a reader dies or is given up before it has all samples, or if its store leaves.\n"
+	"Fails if a reader dies or is given up before it has all samples, or if no store has\n"
+	"its TRANSIENT or PERSISTENT samples in the end.\n"
 	"1,000 different samples: apus pub Square --count 1000 --increment x \\\n"
 	"  '{\"color\":\"RED\",\"x\":0,\"y\":0,\"shapesize\":30}'\n\n" ENDPOINT_QOS_HELP
 	"The history of reliable volatile writers is keep_all unless given, else keep_last:1.\n",

@@ -4,7 +4,6 @@
  * Everybody is asked through the sockets of the user's directory; who does not answer is shown as silent. What is
  * told is text of others: nothing of it reaches a terminal unchecked.
  */
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <grp.h>
@@ -35,13 +34,6 @@ static const char *const kinds[] = {"process", "pool", "lent", "borrowed", "netw
 static const enum ink state_inks[] = {INK_GOOD, INK_BAD, INK_BAD, INK_DIM};
 
 /* ---- words ----------------------------------------------------------------------------------------- */
-
-/* Prints text of others: what is not printable ASCII as a question mark. */
-static void print_foreign(const char *text)
-{
-	for (; *text; text++)
-		putchar(isprint((unsigned char)*text) ? *text : '?');
-}
 
 static void print_bytes(uint64_t bytes)
 {
@@ -79,7 +71,7 @@ static void print_process(uint32_t pid)
 	printf("pid %u", pid);
 	if (*program_of(pid, program, sizeof(program))) {
 		fputs(" (", stdout);
-		print_foreign(program);
+		print_escaped(stdout, program);
 		fputs(")", stdout);
 	}
 }
@@ -94,7 +86,7 @@ static void print_guid(const char *before, const struct apus_guid *guid)
 static void print_topic(const char *topic)
 {
 	fputs(ink(stdout, INK_NAME), stdout);
-	print_foreign(topic);
+	print_escaped(stdout, topic);
 	fputs(ink(stdout, INK_NONE), stdout);
 }
 
@@ -103,7 +95,7 @@ static void print_topic(const char *topic)
 static void print_head(const struct apus_host_row *row)
 {
 	fputs(ink(stdout, INK_STRONG), stdout);
-	print_foreign(row->name);
+	print_escaped(stdout, row->name);
 	printf("%s  ", ink(stdout, INK_NONE));
 	if (row->state != APUS_HOST_DEAD && row->pid) {
 		print_process(row->pid);
@@ -199,7 +191,7 @@ static void print_removed(const char *name, void *user)
 
 	if (!v->json) {
 		fputs(v->dry_run ? "would remove " : "removed ", stdout);
-		print_foreign(name);
+		print_escaped(stdout, name);
 		putchar('\n');
 	} else {
 		emit_begin(stdout);

@@ -106,7 +106,8 @@ struct subscriber {
 	struct watch_file list;
 	bool is_behind; /* the last drain() ended before the history was empty */
 	int64_t printed;
-	uint32_t unsaved; /* lines since note_position() */
+	uint64_t unprinted; /* best-effort samples that still waited at the end */
+	uint32_t unsaved;   /* lines since note_position() */
 	const struct qos_words *words;
 	bool given_up; /* on finding the type out */
 	/* Why the filter does not fit the guessed type; while there is no reader. */
@@ -188,6 +189,19 @@ static bool has_disposed(struct subscriber *s, const struct apus_sample_info *in
 	return n == 0 || n == APUS_ENOENT;
 }
 
+static void consume(struct subscriber *s, struct apus_sample *sample)
+{
+	if (s->values->rate)
+		measure(s, sample);
+	else
+		s->printed += printer_print(&s->printer, sample);
+	if (!s->values->rate && !enough(s) && has_disposed(s, &sample->info)) {
+		printer_print_dispose(&s->printer, sample);
+		s->printed++;
+	}
+	apus_return(s->reader, sample, 1);
+}
+
 /* Prints what is there, until the clock reads until_ns. One by one is in order of reception; a batch
  * comes instance by instance. */
 static int drain(struct subscriber *s, int64_t until_ns)
@@ -202,15 +216,7 @@ static int drain(struct subscriber *s, int64_t until_ns)
 		s->is_behind = n > 0;
 		if (n == 0)
 			break;
-		if (s->values->rate)
-			measure(s, &sample);
-		else
-			s->printed += printer_print(&s->printer, &sample);
-		if (!s->values->rate && !enough(s) && has_disposed(s, &sample.info)) {
-			printer_print_dispose(&s->printer, &sample);
-			s->printed++;
-		}
-		apus_return(s->reader, &sample, 1);
+		consume(s, &sample);
 		if (s->values->resume && ++s->unsaved == BURST && note_position(s) != EXIT_DONE)
 			return EXIT_FAILED;
 		if (taken % BURST == 0 &&
@@ -219,6 +225,33 @@ static int drain(struct subscriber *s, int64_t until_ns)
 	}
 	if (session_now_ns() >= wake_time(s, APUS_INFINITE_NS))
 		print_rate(s);
+	return fflush(stdout) != 0 || ferror(stdout) ? complain_output() : EXIT_DONE;
+}
+
+static struct apus_qos actual_qos(const struct subscriber *s)
+{
+	return endpoint_overridden(&s->values->session, s->topic, false, s->words->qos);
+}
+
+/* Deals with the samples that arrived before the end and still wait. A reliable reader has acknowledged them,
+ * so it prints them. A reader with a position file gets them in its next run. */
+static int drain_rest(struct subscriber *s)
+{
+	const int64_t end_ns = session_now_ns();
+	const bool is_reliable = actual_qos(s).reliability == APUS_RELIABLE;
+	bool is_older = s->reader && !s->values->resume && (is_reliable || s->is_behind);
+	struct apus_sample sample;
+
+	while (is_older && !enough(s) && !ferror(stdout) &&
+	       apus_take(s->reader, &sample, 1, NULL) == 1) {
+		is_older = sample.info.reception_time_ns <= end_ns;
+		if (is_reliable) {
+			consume(s, &sample);
+			continue;
+		}
+		s->unprinted += is_older && sample.info.valid_data;
+		apus_return(s->reader, &sample, 1);
+	}
 	return fflush(stdout) != 0 || ferror(stdout) ? complain_output() : EXIT_DONE;
 }
 
@@ -414,42 +447,26 @@ static int receive(struct subscriber *s)
 			rc = follow_writer(s);
 	} while (rc == EXIT_DONE && !enough(s) && !s->session.stopped &&
 		 session_now_ns() < deadline);
+	if (rc == EXIT_DONE)
+		rc = drain_rest(s);
 	if (s->meter.samples > 0)
 		print_rate(s);
 	return rc == EXIT_DONE && resumes(s) && s->reader ? keep_position(s) : rc;
 }
 
-/* Discards the samples that arrived before the end and still wait, and returns their number. */
-static uint64_t count_unprinted(struct subscriber *s)
-{
-	const int64_t end_ns = session_now_ns();
-	struct apus_sample sample;
-	bool is_older = s->is_behind && !enough(s) && !s->values->resume;
-	uint64_t count = 0;
-
-	while (is_older && apus_take(s->reader, &sample, 1, NULL) == 1) {
-		is_older = sample.info.reception_time_ns <= end_ns;
-		count += is_older && sample.info.valid_data;
-		apus_return(s->reader, &sample, 1);
-	}
-	return count;
-}
-
 /* Reports all that was not printed. It is a failure if a limit cut into reliable samples. */
 static int report_losses(struct subscriber *s)
 {
-	const struct apus_qos qos =
-		endpoint_overridden(&s->values->session, s->topic, false, s->words->qos);
+	const struct apus_qos qos = actual_qos(s);
 	struct reader_losses losses = losses_of_reader(s->reader, qos.reliability == APUS_RELIABLE);
 	const uint64_t refused = s->printer.too_large + losses.too_large + losses.no_instance;
-	const uint64_t unprinted = count_unprinted(s);
 
 	losses.is_durable = qos.durability != APUS_VOLATILE;
 	apus_log_flush();
-	if (unprinted > 0)
+	if (s->unprinted > 0)
 		complain("%" PRIu64 " samples had arrived and were not printed before the end; "
 			 "read the output faster, or run longer",
-			 unprinted);
+			 s->unprinted);
 	if (s->printer.left_out > 0)
 		complain("%" PRIu64 " samples were left out; check that the writers have the "
 			 "type %s, or pass theirs with --idl FILE",
@@ -700,8 +717,10 @@ const struct command cmd_sub = {
 	"second without one. A filter that does not fit ShapeType waits for the writer.\n\n" ENDPOINT_QOS_HELP
 	"--resume and --since make the reader reliable and at least transient.\n"
 	"The history is keep_all unless given, and the reader best effort: it may miss what is sent while\n"
-	"it is being matched, or faster than it takes. reliability=reliable misses nothing, and the exit\n"
-	"code is 3 if a limit refused samples. The last lines on stderr count what was lost.\n",
+	"it is being matched, or faster than it takes. With reliability=reliable it gets what a matched\n"
+	"keep_all writer sends, and prints all that has arrived before it ends. A keep_last writer can still\n"
+	"replace samples. The exit code is 3 if a limit refused reliable samples. The last lines on\n"
+	"stderr count what was lost.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

@@ -132,10 +132,6 @@ static void explain_refusal(const struct apus_finding *f, void *user)
 	if (!is_refusal || s->refusal_count++ >= SHOWN_MAX)
 		return;
 	snprintf(text, sizeof(text), "%s: %s", f->subject, f->text);
-	for (char *c = text; *c; c++) /* a peer has chosen parts of the text */
-		if ((unsigned char)*c < ' ' || *c == '\x7f' ||
-		    (*c == '\xc2' && (unsigned char)c[1] < 0xa0))
-			*c = '?';
 	if (s->has_failed)
 		complain("%s", text);
 	else

@@ -48,6 +48,7 @@ static void find_rates(struct subject *s, const struct subject *before)
 				old = old->next;
 		if (!old || traffic_of(&r->row) < traffic_of(&old->row))
 			continue;
+		r->has_rate = s->time_ns > before->time_ns || old->has_rate;
 		r->per_second = s->time_ns <= before->time_ns
 					? old->per_second
 					: (double)(traffic_of(&r->row) - traffic_of(&old->row)) *
@@ -123,7 +124,10 @@ static void print_row(const struct subject *all, const struct subject *s,
 {
 	const struct apus_stats_row *row = &r->row;
 	bool writer = row->kind == APUS_STATS_WRITER;
+	char rate[32] = "-";
 
+	if (r->has_rate)
+		snprintf(rate, sizeof(rate), "%.0f", r->per_second);
 	if (r->endpoint) {
 		print_match(all, row);
 		return;
@@ -132,8 +136,8 @@ static void print_row(const struct subject *all, const struct subject *s,
 		printf("%s%s%s ", ink(stdout, INK_STRONG), shown(row->topic),
 		       ink(stdout, INK_NONE));
 	else
-		printf("%-6s %-*s %3u %9.0f", row_kind(row), width, shown(row->topic), row->matched,
-		       r->per_second);
+		printf("%-6s %-*s %3u %9s", row_kind(row), width, shown(row->topic), row->matched,
+		       rate);
 	if (row_is_head(row))
 		print_process(s);
 	else
@@ -195,13 +199,16 @@ static int run(const struct command *command, int argc, char **argv)
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
 	rc = survey_scope_init(&scope, argv, words);
+	/* A rate needs two looks. */
+	if (rc == EXIT_DONE && v.count == 1)
+		rc = survey_take(&scope, &before);
 	for (int64_t n = 0; rc == EXIT_DONE && (v.count == 0 || n < v.count) && !ferror(stdout);
 	     n++) {
-		if (n)
+		if (n || before)
 			nanosleep(&(struct timespec){v.interval_ms / 1000,
 						     v.interval_ms % 1000 * 1000000},
 				  NULL);
-		scope.may_vanish = n > 0;
+		scope.may_vanish = n || before;
 		rc = survey_take(&scope, &all);
 		if (rc == EXIT_DONE && n && isatty(STDOUT_FILENO))
 			fputs("\033[H\033[J", stdout);
@@ -215,8 +222,8 @@ static int run(const struct command *command, int argc, char **argv)
 }
 
 static const struct option options[] = {
-	{"count", "N", "end after N updates", OPTION_NUMBER, 0, offsetof(struct values, count), 1,
-	 1000000},
+	{"count", "N", "end after N updates; 1 measures for one interval", OPTION_NUMBER, 0,
+	 offsetof(struct values, count), 1, 1000000},
 	{"interval", "MS", "time between updates (default 1000)", OPTION_NUMBER, 0,
 	 offsetof(struct values, interval_ms), 10, 3600000},
 };
@@ -230,7 +237,7 @@ const struct command cmd_top = {
 	"stats.directory, give the same value in APUS_STATS_DIRECTORY.\n\n"
 	"Columns; lost, reject and missed are totals since the endpoint was created:\n"
 	"  of         matches; for an I/O daemon, queues\n"
-	"  samples/s  the rate since the last update, so 0 in the first; for an I/O daemon, datagrams\n"
+	"  samples/s  the rate since the last update, or - if unknown; for an I/O daemon, datagrams\n"
 	"  waiting    samples in a reader's history; a writer's unacknowledged samples\n"
 	"  lost       samples that a reader has lost; samples that a writer has sent again\n"
 	"  reject     samples that a reader has refused; writes that found the history full\n"

@@ -15,6 +15,7 @@
 #endif
 
 #include "toolkit/common/guid.h"
+#include "base/shared/utf8.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
@@ -57,13 +58,12 @@ static void print_label(FILE *to, const char *name, const char *value)
 {
 	fprintf(to, "%s=\"", name);
 	while (*value) {
-		size_t length = utf8_length(value);
+		size_t length = apus_utf8_length(value, SIZE_MAX);
 		uint8_t last = (uint8_t)value[length ? length - 1 : 0];
 
 		if (*value == '"' || *value == '\\' || *value == '\n')
 			fprintf(to, "\\%c", *value == '\n' ? 'n' : *value);
-		else if (length == 0 || last < 0x20 || last == 0x7f ||
-			 ((uint8_t)*value == 0xc2 && last < 0xa0))
+		else if (length == 0 || apus_utf8_is_control(value))
 			fprintf(to, "\\\\x%02x", last);
 		else
 			fwrite(value, 1, length, to);

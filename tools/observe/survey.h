@@ -15,7 +15,8 @@ struct survey_row {
 	struct survey_row *next;
 	struct apus_stats_row row;
 	const struct survey_row *endpoint; /**< of a match; else NULL */
-	double per_second;                 /**< `apus top` keeps its rate here */
+	double per_second;                 /**< `apus top` keeps its rate here, */
+	bool has_rate;                     /**< once two looks have given one */
 };
 
 /** One participant or I/O daemon. */

@@ -8,6 +8,7 @@
 #include "tools/apus/commands.h"
 #include "toolkit/common/endpoint.h"
 #include "toolkit/common/losses.h"
+#include "toolkit/common/private_file.h"
 #include "toolkit/common/terminal.h"
 #include "tools/perf/perf.h"
 #include "toolkit/common/words.h"
@@ -203,6 +204,8 @@ static int report_losses(struct perf *p, const struct role *role, int rc)
 {
 	struct reader_losses losses;
 
+	if (!p->reader && rc == EXIT_DONE)
+		rc = losses_check_stored(p->session.participant, p->writer);
 	if (!p->reader)
 		return losses_check_writer(p->writer) != EXIT_DONE ? EXIT_FAILED : rc;
 	losses = losses_of_reader(p->reader, p->is_reliable);
@@ -289,7 +292,11 @@ static int run(const struct command *command, int argc, char **argv)
 	rc = check_words(&p.values, role);
 	if (rc == EXIT_DONE)
 		rc = make_sample(&p);
-	if (rc == EXIT_DONE && p.values.hgrm && !(hgrm = fopen(p.values.hgrm, "we")))
+	/* The settings decide who may read the file. */
+	if (rc == EXIT_DONE && p.values.hgrm)
+		rc = session_settings(&p.values.session, &(struct apus_config *){NULL});
+	if (rc == EXIT_DONE && p.values.hgrm &&
+	    (!(hgrm = fopen(p.values.hgrm, "we")) || keep_private(fileno(hgrm)) != 0))
 		rc = complain_failed("--hgrm %s: %s", p.values.hgrm, strerror(errno));
 	if (rc == EXIT_DONE)
 		rc = measure(&p, role, hgrm);

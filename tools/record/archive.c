@@ -104,9 +104,8 @@ static bool open_part(struct archive *a)
 	if (a->fd < 0)
 		return fail(a, -errno);
 	rc = keep_private(a->fd);
-	if (rc != 0)
-		note("%s stays readable by other users: %s", a->path, strerror(-rc));
-	rc = mcap_writer_create(a->fd, &a->mcap, &a->writer);
+	if (rc == 0)
+		rc = mcap_writer_create(a->fd, &a->mcap, &a->writer);
 	if (rc != 0) {
 		close(a->fd);
 		return fail(a, rc);

@@ -308,7 +308,7 @@ static int await_readers(struct replay *r)
 	return EXIT_DONE;
 }
 
-/* A writer that never had a store logs a warning, and does not fail. */
+/* check_stored() deals with a writer that has had no store. */
 static int wait_delivered(struct apus_writer *writer)
 {
 	int rc = apus_writer_wait_stored(writer, SLICE_NS);
@@ -459,6 +459,16 @@ static int check_losses(const struct replay *r, int rc)
 	return rc;
 }
 
+static int check_stored(const struct replay *r)
+{
+	int rc = EXIT_DONE;
+
+	for (const struct track *t = r->recording.tracks; t && rc == EXIT_DONE; t = t->next)
+		if (t->user)
+			rc = losses_check_stored(r->session.participant, writer_of(t));
+	return rc;
+}
+
 static int play(struct replay *r)
 {
 	int rc = create_writers(r);
@@ -486,7 +496,11 @@ static int play(struct replay *r)
 	fprintf(stderr, "published %" PRIu64 " sample%s\n", r->published,
 		r->published == 1 ? "" : "s");
 	rc = check_losses(r, rc);
-	if (rc == EXIT_DONE && !r->session.stopped)
+	if (rc != EXIT_DONE)
+		return rc;
+	/* Without a store, late readers can still get the samples from here. */
+	rc = check_stored(r);
+	if (!r->session.stopped)
 		session_wait(&r->session, -1, session_deadline(r->values.linger_ns));
 	if (r->recording.incomplete)
 		rc = complain_failed("the recording is damaged, so the replay is incomplete");

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells the characters of untrusted text apart. */
+#ifndef APUS_BASE_SHARED_UTF8_H
+#define APUS_BASE_SHARED_UTF8_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/** The bytes of the well-formed character at `text` (RFC 3629), or 0. It reads at most `left` bytes, which
+ *  is 1 or more, and none behind a NUL. */
+static inline size_t apus_utf8_length(const char *text, size_t left)
+{
+	const uint8_t *s = (const uint8_t *)text;
+	const size_t n = s[0] < 0x80 ? 1 : s[0] < 0xc2 ? 0 : s[0] < 0xe0 ? 2 : s[0] < 0xf0 ? 3 : 4;
+
+	if (n == 0 || n > left || s[0] > 0xf4)
+		return 0;
+	for (size_t i = 1; i < n; i++)
+		if ((s[i] & 0xc0) != 0x80)
+			return 0;
+	/* Overlong forms, surrogates, and numbers beyond U+10FFFF. */
+	if ((s[0] == 0xe0 && s[1] < 0xa0) || (s[0] == 0xed && s[1] > 0x9f) ||
+	    (s[0] == 0xf0 && s[1] < 0x90) || (s[0] == 0xf4 && s[1] > 0x8f))
+		return 0;
+	return n;
+}
+
+/** True if a well-formed character is one that a terminal may obey. Its last byte is its number. */
+static inline bool apus_utf8_is_control(const char *text)
+{
+	const uint8_t *s = (const uint8_t *)text;
+
+	return s[0] < 0x20 || s[0] == 0x7f || (s[0] == 0xc2 && s[1] < 0xa0);
+}
+
+/** The bytes of the character at a string's start if a terminal may get it, and otherwise 0. */
+static inline size_t apus_utf8_printable(const char *text)
+{
+	const size_t length = apus_utf8_length(text, SIZE_MAX);
+
+	return length && !apus_utf8_is_control(text) ? length : 0;
+}
+
+#endif
