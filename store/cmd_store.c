@@ -5,7 +5,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "toolkit/common/display.h"
@@ -36,7 +35,7 @@ struct values {
 	OPTION_ROW(name, argument, help, kind, 0, offsetof(struct values, field), min, max)
 
 static const struct option options[] = {
-	OPTION("db", "FILE", "the SQLite file; it is created if need be", OPTION_TEXT, path, 0, 0),
+	OPTION("db", "FILE", "the SQLite file; a missing one is created", OPTION_TEXT, path, 0, 0),
 	OPTION("depth", "N", "samples kept of each instance (default: as the writer's history)",
 	       OPTION_NUMBER, depth, 1, INT32_MAX),
 	OPTION("max-sample", "SIZE", MAX_SAMPLE_HELP, OPTION_TEXT, max_sample, 0, 0),
@@ -195,14 +194,10 @@ static int open_and_serve(struct service *s, uint32_t max_sample_bytes)
 }
 
 /* After damage to its metadata, the store leaves the domain, rebuilds its file and joins again. */
-static int run_store(struct service *s, uint32_t max_sample_bytes)
+static int run_store(struct service *s, struct apus_config *config, uint32_t max_sample_bytes)
 {
-	struct apus_config *config;
-	/* The settings decide who may read a new file. */
-	int rc = session_configure(&s->values.session, NULL, &config);
+	int rc;
 
-	if (rc != EXIT_DONE)
-		return rc;
 	for (int64_t repair_ns = 0;; repair_ns = session_deadline(REPAIR_PAUSE_NS)) {
 		bool repairs;
 
@@ -221,7 +216,6 @@ static int run_store(struct service *s, uint32_t max_sample_bytes)
 		if (!repairs || database_repair(s->values.path) != EXIT_DONE)
 			break;
 	}
-	apus_config_destroy(config);
 	return rc;
 }
 
@@ -249,15 +243,11 @@ static int check_words(const struct values *v)
 
 static int accept_losses(struct database *d, struct values *v)
 {
-	struct stat status;
 	int64_t count = 0;
 	bool good;
 
-	if (stat(v->path, &status) != 0)
+	if (access(v->path, F_OK) != 0)
 		return complain_failed("%s: %s", v->path, strerror(errno));
-	if (!status.st_size)
-		return complain_failed("%s is empty; restore a backup, or start a store on it",
-				       v->path);
 	good = database_open(d, v->path, &v->catalog);
 	while (good && !database_begin(d))
 		good = !d->failed;
@@ -273,7 +263,7 @@ static int accept_losses(struct database *d, struct values *v)
 	return good ? EXIT_DONE : EXIT_FAILED;
 }
 
-static int act(struct service *s, uint32_t max_sample_bytes)
+static int write_file(struct service *s, struct apus_config *config, uint32_t max_sample_bytes)
 {
 	struct values *v = &s->values;
 
@@ -285,15 +275,43 @@ static int act(struct service *s, uint32_t max_sample_bytes)
 		return database_repair(v->path);
 	if (v->accept)
 		return accept_losses(&s->store.database, v);
+	return run_store(s, config, max_sample_bytes);
+}
+
+/* SQLite maps the index of its log. A full disk that copies on write refuses even a page that it has. */
+static void on_bus_error(int number)
+{
+	static const char text[] =
+		"apus store: the system has refused a page of a mapped file; if the disk is full, free some "
+		"space, or start the store again with a smaller --max-size\n";
+
+	(void)number;
+	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+	_exit(EXIT_FAILED);
+}
+
+static int act(struct service *s, uint32_t max_sample_bytes)
+{
+	struct values *v = &s->values;
+	struct apus_config *config;
+	int rc;
+
 	if (v->list || v->print)
 		return (v->list ? inspect_list : inspect_print)(v->path, &v->catalog,
 								&v->inspection);
-	if (!v->check)
-		return run_store(s, max_sample_bytes);
-	if (!database_check(v->path, v->path))
+	if (v->check && !database_check(v->path, v->path))
 		return EXIT_FAILED;
-	printf("%s is sound\n", v->path);
-	return EXIT_DONE;
+	if (v->check) {
+		printf("%s is sound\n", v->path);
+		return EXIT_DONE;
+	}
+	/* The settings decide who may read a new file. */
+	rc = session_configure(&v->session, NULL, &config);
+	if (rc != EXIT_DONE)
+		return rc;
+	rc = write_file(s, config, max_sample_bytes);
+	apus_config_destroy(config);
+	return rc;
 }
 
 static int run(const struct command *command, int argc, char **argv)
@@ -326,6 +344,7 @@ static int run(const struct command *command, int argc, char **argv)
 	s.values.inspection.patterns = (const char *const *)argv;
 	s.values.inspection.pattern_count = (size_t)word_count;
 	signal(SIGXFSZ, SIG_IGN);
+	signal(SIGBUS, on_bus_error);
 	rc = check_words(&s.values);
 	if (rc == EXIT_DONE)
 		rc = act(&s, max_sample_bytes);

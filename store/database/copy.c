@@ -42,6 +42,7 @@ static bool make_draft(const char *source, const char *target, fill_fn *fill,
 		open(draft, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600 | (status.st_mode & 0066));
 	if (to.lock_fd < 0)
 		return fail_on(target);
+	disk_avoid_copies(to.lock_fd);
 	good = sql_connect(&from, source, SQLITE_OPEN_READONLY) &&
 	       sql_connect(&to, draft, SQLITE_OPEN_READWRITE) && fill(&from, &to);
 	database_close(&from);
@@ -117,7 +118,7 @@ static bool publish_over(char *draft, const char *target)
 static int replace(const char *path, const char *source, fill_fn *fill)
 {
 	char real[PATH_MAX], draft[NAME_BYTES];
-	struct stat old = {0};
+	struct stat old = {0}, copy;
 	const bool is_new = lstat(path, &old) != 0;
 	const int fd = access(source, R_OK) == 0 || fail_on(source) ? file_lock(path) : -1;
 	bool good;
@@ -126,9 +127,10 @@ static int replace(const char *path, const char *source, fill_fn *fill)
 		return EXIT_FAILED;
 	good = ((realpath(path, real) && fstat(fd, &old) == 0) || fail_on(path)) &&
 	       (old.st_size || disk_set_wal_aside(real)) && make_draft(source, real, fill, draft);
-	/* An operator may run this as root, for a store that is not. */
+	/* An operator may run this as root, for a store that is not. A private backup stays private. */
 	if (good && old.st_size &&
-	    (chown(draft, old.st_uid, old.st_gid) != 0 || chmod(draft, old.st_mode & 0777) != 0))
+	    (stat(source, &copy) != 0 || chown(draft, old.st_uid, old.st_gid) != 0 ||
+	     chmod(draft, old.st_mode & (copy.st_mode & 0077 ? 0777 : 0700)) != 0))
 		complain("warning: %s changes its owner: %s", path, strerror(errno));
 	good = good && (old.st_size ? publish_over : publish)(draft, real);
 	if (!good && is_new)
@@ -140,7 +142,7 @@ static int replace(const char *path, const char *source, fill_fn *fill)
 /* ---- backups ---- */
 
 /* The copy is another file, and lacks what the original gets from now on. */
-static bool mark_copy(struct database *d, int64_t version)
+static bool mark_copy(struct database *d, int64_t version, bool compares)
 {
 	struct catalog catalog = {0};
 
@@ -152,7 +154,8 @@ static bool mark_copy(struct database *d, int64_t version)
 		d->file.is_open = false;
 		database_save_file(d);
 		gaps_open(d);
-		previous_compare(d, &catalog);
+		if (compares)
+			previous_compare(d, &catalog);
 	}
 	topic_versions_free(d);
 	catalog_fini(&catalog);
@@ -166,7 +169,7 @@ static bool fill_copy(struct database *from, struct database *to)
 
 	return !from->failed && sql_copy(from, to) &&
 	       sql_execute(to, "PRAGMA user_version; PRAGMA journal_mode = DELETE") &&
-	       database_check(to->real_path, from->path) && mark_copy(to, version);
+	       database_check(to->real_path, from->path) && mark_copy(to, version, true);
 }
 
 int database_back_up(const char *path, const char *copy_path)
@@ -202,6 +205,9 @@ static bool fill_sound(struct database *from, struct database *to)
 	/* With this, SQLite reads a file that is cut off, or whose list of tables is damaged. */
 	sql_execute(from, "PRAGMA writable_schema = ON; BEGIN");
 	version = schema_version(from);
+	/* The cause has been named with its remedy. A newer file, for one, is not damaged. */
+	if (from->failed && !from->is_corrupt)
+		return false;
 	if (!from->failed && version > 0 && version < DATABASE_VERSION) {
 		complain(
 			"%s has schema version %d, and a repair needs checksums. If --check finds "
@@ -213,7 +219,8 @@ static bool fill_sound(struct database *from, struct database *to)
 		sql_execute(to, "PRAGMA auto_vacuum = INCREMENTAL; BEGIN");
 		schema_upgrade(to, 0);
 		salvage(from, to);
-		if (sql_execute(to, "COMMIT"))
+		if (sql_execute(to, "COMMIT") &&
+		    (!disk_lacks_wal(from) || mark_copy(to, version, false)))
 			return true;
 	}
 	if (to->failed && !to->is_corrupt)

@@ -301,7 +301,7 @@ bool database_check(const char *path, const char *name)
 			name, (int)version);
 	else if (!d.failed && origins_init(&d) && file_load(&d, NULL))
 		check_rows(&d);
-	is_sound = !d.failed && !d.damages;
+	is_sound = !d.failed && !d.damages && !disk_reports_lack(&d);
 	if (is_empty)
 		complain("restore a backup that is sound, or let a new store copy from the others");
 	else if (d.is_corrupt || d.damages)

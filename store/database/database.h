@@ -202,7 +202,7 @@ struct file_record {
 	int64_t indexed_id;   /**< the table `instances` reflects the blocks up to this one */
 	int64_t met_ns;       /**< when the store was last in touch with another */
 	int64_t forgotten_ns; /**< when a store got the newest dispose that it no longer has */
-	int64_t is_open;      /**< its store has not stopped in order */
+	int64_t is_open;      /**< a write-ahead log goes on from this state; see disk.c */
 };
 
 /** How far a pass over all checksums has got. All zero: at the start. */

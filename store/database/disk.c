@@ -5,6 +5,9 @@
  *
  * Each commit allocates the pages that its checkpoint will need. A full disk therefore fails a commit and
  * never a checkpoint, and the next start can empty the log and use its space to remove old samples.
+ *
+ * The file alone says `is_open` while its log may have later samples, and the log says the opposite. So a missing
+ * log is noticed, unless another program has moved it into the file, as sqlite3 does when it exits.
  */
 #include "store/database/sql.h"
 
@@ -12,14 +15,17 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <linux/magic.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
 #include "toolkit/common/display.h"
+#include "toolkit/common/private_file.h"
 #include "toolkit/common/terminal.h"
 
 #define CHECKPOINT_BYTES (UINT64_C(16) << 20)
@@ -36,7 +42,6 @@ struct disk {
 		char name[PATH_MAX + 8];
 		struct stat status;
 	} files[FILE_COUNT];
-	bool had_wal;
 	int64_t revision; /* that the file had without its log, at the last look; 0: none */
 	uint64_t checkpoint_bytes, warn_bytes;
 };
@@ -91,6 +96,30 @@ static void warn_of_place(const struct database *d)
 			d->path);
 }
 
+void disk_avoid_copies(int fd)
+{
+	struct statfs system;
+	int flags;
+
+	if (fstatfs(fd, &system) == 0 && (uint32_t)system.f_type == BTRFS_SUPER_MAGIC &&
+	    lseek(fd, 0, SEEK_END) == 0 && ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0)
+		ioctl(fd, FS_IOC_SETFLAGS, &(int){flags | FS_NOCOW_FL});
+}
+
+/* SQLite gives a new log and index the mode of the file, but reuses those of an earlier run. */
+static bool protect(const char *name)
+{
+	const int fd = open(name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	const int rc = fd < 0 ? 0 : keep_private(fd);
+
+	if (fd >= 0)
+		close(fd);
+	if (rc != 0)
+		complain("%s cannot be made private: %s; give it to the user of the store", name,
+			 strerror(-rc));
+	return rc == 0;
+}
+
 bool disk_open(struct database *d)
 {
 	static const char *const suffixes[FILE_COUNT] = {"", "-wal", "-shm"};
@@ -103,9 +132,11 @@ bool disk_open(struct database *d)
 		snprintf(k->files[i].name, sizeof(k->files[i].name), "%s%s", d->real_path,
 			 suffixes[i]);
 	warn_of_place(d);
+	if (!protect(k->files[WAL].name) || !protect(k->files[SHM].name))
+		return false;
 	/* Any program that reads the file may leave an empty log. */
-	k->had_wal = stat(k->files[WAL].name, &wal) == 0 && wal.st_size;
-	return !k->had_wal || !has_no_wal_mode(d) || disk_set_wal_aside(d->real_path);
+	return stat(k->files[WAL].name, &wal) != 0 || !wal.st_size || !has_no_wal_mode(d) ||
+	       disk_set_wal_aside(d->real_path);
 }
 
 /*
@@ -144,12 +175,41 @@ bool disk_reads_alone(struct database *d)
 	return flock(d->lock_fd, LOCK_SH | LOCK_NB) == 0 && access(name, F_OK) != 0;
 }
 
-bool disk_had_wal(const struct database *d)
+/* ---- the write-ahead log ---- */
+
+/* SQLite goes on behind the end of a log that was truncated, and a start then ignores all of that log.
+ * Returns `otherwise` for a log that is missing or empty. */
+static bool has_wal_header(const struct database *d, bool otherwise)
 {
-	return d->disk->had_wal;
+	static const uint8_t magic[] = {0x37, 0x7f, 0x06};
+	uint8_t start[sizeof(magic)];
+	char name[PATH_MAX + 8];
+	bool is_read;
+	int fd;
+
+	snprintf(name, sizeof(name), "%s-wal", d->real_path);
+	fd = open(name, O_RDONLY | O_CLOEXEC);
+	is_read = fd >= 0 && pread(fd, start, sizeof(start), 0) == sizeof(start);
+	if (fd >= 0)
+		close(fd);
+	return is_read ? memcmp(start, magic, sizeof(magic)) == 0 : otherwise;
 }
 
-/* ---- the write-ahead log ---- */
+bool disk_lacks_wal(const struct database *d)
+{
+	return d->file.is_open && d->real_path && !has_no_wal_mode(d) && !has_wal_header(d, false);
+}
+
+bool disk_reports_lack(const struct database *d)
+{
+	if (!disk_lacks_wal(d))
+		return false;
+	complain(
+		"%s was in use and has no write-ahead log now, so it may lack confirmed samples; put "
+		"%s-wal beside it. If that is lost, use --repair, which reports the gap to readers",
+		d->path, d->path);
+	return true;
+}
 
 /* On a disk that is nearly full, the log takes a quarter of the space that it can get. */
 static void schedule_checkpoint(struct database *d)
@@ -180,6 +240,12 @@ static int on_commit(void *database, sqlite3 *db, const char *schema, int frames
 
 void disk_watch(struct database *d)
 {
+	const int wal = open(d->disk->files[WAL].name, O_RDONLY | O_CLOEXEC);
+
+	if (wal >= 0) {
+		disk_avoid_copies(wal);
+		close(wal);
+	}
 	for (int i = 0; i < FILE_COUNT; i++)
 		stat(d->disk->files[i].name, &d->disk->files[i].status);
 	d->page_bytes = sql_number(d, "PRAGMA page_size");
@@ -187,11 +253,23 @@ void disk_watch(struct database *d)
 	sqlite3_wal_hook(d->db, on_commit, d);
 }
 
-void database_checkpoint(struct database *d)
+static bool set_open(struct database *d, bool is_open)
+{
+	if (d->file.is_open == is_open)
+		return true;
+	if (!database_begin(d))
+		return false;
+	d->file.is_open = is_open;
+	database_save_file(d);
+	return database_commit(d);
+}
+
+void disk_checkpoint(struct database *d)
 {
 	bool is_whole = false;
 
-	if (d->wal_bytes < d->disk->checkpoint_bytes)
+	d->disk->checkpoint_bytes = 0; /* it stays due until it has succeeded */
+	if (!set_open(d, true))
 		return;
 	/* The result says whether it was locked out, how many frames there are, and how many it has moved. */
 	for (sqlite3_stmt *s = sql_statement(d, "PRAGMA wal_checkpoint", NULL, 0); sql_next(d, s);)
@@ -200,6 +278,7 @@ void database_checkpoint(struct database *d)
 	if (is_whole) {
 		d->wal_bytes = 0;
 		schedule_checkpoint(d);
+		set_open(d, false);
 	} else if (!d->failed && d->wal_bytes > d->disk->warn_bytes) {
 		complain(
 			"warning: the write-ahead log of %s has %s, and grows until another program "
@@ -209,11 +288,17 @@ void database_checkpoint(struct database *d)
 	}
 }
 
+void database_checkpoint(struct database *d)
+{
+	if (d->wal_bytes >= d->disk->checkpoint_bytes)
+		disk_checkpoint(d);
+}
+
 /* ---- commits ---- */
 
 /* Reads the file alone, past the log and the connection's cache. Returns 0 if it is another file, and -1 if
  * it cannot be opened. */
-static int64_t read_revision(const struct database *d)
+static int64_t read_revision(const struct database *d, bool *is_open_out)
 {
 	sqlite3_stmt *s = NULL;
 	int64_t revision = -1;
@@ -222,9 +307,11 @@ static int64_t read_revision(const struct database *d)
 
 	snprintf(uri, sizeof(uri), ALONE_URI, d->lock_fd);
 	if (sqlite3_open_v2(uri, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, NULL) == SQLITE_OK) {
-		sqlite3_prepare_v2(db, "SELECT revision FROM file WHERE id = ?", -1, &s, NULL);
+		sqlite3_prepare_v2(db, "SELECT revision, is_open FROM file WHERE id = ?", -1, &s,
+				   NULL);
 		sqlite3_bind_int64(s, 1, d->file.id);
 		revision = sqlite3_step(s) == SQLITE_ROW ? sqlite3_column_int64(s, 0) : 0;
+		*is_open_out = !revision || sqlite3_column_int(s, 1);
 	}
 	sqlite3_finalize(s);
 	sqlite3_close(db);
@@ -234,13 +321,17 @@ static int64_t read_revision(const struct database *d)
 static bool is_overwritten(struct database *d, const struct stat *now)
 {
 	struct timespec *seen = &d->disk->files[MAIN].status.st_ctim;
+	bool is_open = true;
 	int64_t revision;
 
 	if (d->disk->revision && seen->tv_sec == now->st_ctim.tv_sec &&
 	    seen->tv_nsec == now->st_ctim.tv_nsec)
 		return false;
 	*seen = now->st_ctim;
-	revision = read_revision(d);
+	revision = read_revision(d, &is_open);
+	/* Another program has made a checkpoint. */
+	if (!is_open)
+		d->disk->checkpoint_bytes = 0;
 	raise_to(&d->disk->revision, revision);
 	return revision >= 0 && revision < d->disk->revision;
 }
@@ -280,22 +371,6 @@ void disk_reserve(struct database *d)
 	d->failed |= error != 0;
 }
 
-/* SQLite goes on behind the end of a log that was truncated, and a start then ignores all of that log. */
-static bool has_wal_header(const struct disk *k)
-{
-	static const uint8_t magic[] = {0x37, 0x7f, 0x06};
-	const int fd = open(k->files[WAL].name, O_RDONLY | O_CLOEXEC);
-	uint8_t start[sizeof(magic)];
-	bool has_header;
-
-	if (fd < 0)
-		return true;
-	has_header = pread(fd, start, sizeof(start), 0) != sizeof(start) ||
-		     memcmp(start, magic, sizeof(magic)) == 0;
-	close(fd);
-	return has_header;
-}
-
 void disk_verify(struct database *d)
 {
 	for (int i = 0; i < FILE_COUNT; i++) {
@@ -315,7 +390,7 @@ void disk_verify(struct database *d)
 		d->failed = true;
 		return;
 	}
-	if (has_wal_header(d->disk))
+	if (has_wal_header(d, true))
 		return;
 	complain("the write-ahead log of %s has been truncated or overwritten while in use; its "
 		 "samples are lost unless another store has them",

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -144,16 +145,14 @@ static bool prepare(struct database *d, int64_t version, struct catalog *catalog
 		    "PRAGMA secure_delete = OFF; PRAGMA cache_size = -16384;"
 		    "PRAGMA journal_size_limit = 33554432; PRAGMA wal_checkpoint; BEGIN IMMEDIATE"))
 		return false;
+	if (version == DATABASE_VERSION && file_read_record(d) && disk_reports_lack(d))
+		return false;
 	disk_watch(d);
 	schema_upgrade(d, version);
 	sql_execute(d, guard_values);
 	drop_transient(d);
 	if (!file_load(d, catalog))
 		return false;
-	if (d->file.is_open && !disk_had_wal(d))
-		complain("%s was in use and has no write-ahead log now. If it was copied or moved "
-			 "without %s-wal, it lacks its last samples; make copies with --backup",
-			 d->path, d->path);
 	blocks_find_out_of_order(d);
 	gaps_convert(d);
 	instances_recover(d);
@@ -162,16 +161,49 @@ static bool prepare(struct database *d, int64_t version, struct catalog *catalog
 	return database_commit(d);
 }
 
+/* An empty file is what a failed copy or a redirection leaves. A marker tells it from a new file whose store was
+ * killed before its first commit. */
+static bool may_be_empty(const char *path, const char *marker)
+{
+	if (access(path, F_OK) == 0 || errno != ENOENT)
+		return access(marker, F_OK) == 0;
+	mknod(marker, S_IFREG | 0600, 0);
+	return true;
+}
+
+static bool refuse_empty(const char *path)
+{
+	complain("%s is empty; restore a backup, or delete the file to start a new store", path);
+	return false;
+}
+
+/* Returns the file's version, or -1. */
+static int64_t connect_to(struct database *d, const char *path, bool is_new)
+{
+	int64_t version = 0;
+
+	*d = (struct database){.path = path, .lock_fd = file_lock(path)};
+	if (d->lock_fd < 0)
+		return -1;
+	disk_avoid_copies(d->lock_fd);
+	/* The log of a file without bytes stays where it is. */
+	if (is_new || lseek(d->lock_fd, 0, SEEK_END) != 0) {
+		if (!sql_connect(d, path, SQLITE_OPEN_READWRITE) || !disk_open(d))
+			return -1;
+		version = schema_version(d);
+	}
+	return !d->failed && (version || is_new || refuse_empty(path)) ? version : -1;
+}
+
 static bool open_once(struct database *d, const char *path, struct catalog *catalog)
 {
+	char marker[PATH_MAX + 16];
 	int64_t version;
 	bool is_old;
 
-	*d = (struct database){.path = path, .lock_fd = file_lock(path)};
-	if (d->lock_fd < 0 || !sql_connect(d, path, SQLITE_OPEN_READWRITE) || !disk_open(d))
-		return false;
-	version = schema_version(d);
-	if (d->failed || !samples_init(d) || !instances_init(d) || !origins_init(d))
+	snprintf(marker, sizeof(marker), "%s.apus-new", path);
+	version = connect_to(d, path, may_be_empty(path, marker));
+	if (version < 0 || !samples_init(d) || !instances_init(d) || !origins_init(d))
 		return false;
 	is_old = version > 0 && version < DATABASE_VERSION;
 	if (is_old)
@@ -186,7 +218,10 @@ static bool open_once(struct database *d, const char *path, struct catalog *cata
 	}
 	/* After a failure the log keeps its space on the disk, for the next start. */
 	sqlite3_db_config(d->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-	return sql_execute(d, "PRAGMA wal_checkpoint");
+	disk_checkpoint(d);
+	if (!d->failed)
+		unlink(marker);
+	return !d->failed;
 }
 
 bool database_open(struct database *d, const char *path, struct catalog *catalog)
@@ -233,8 +268,11 @@ bool database_inspect(struct database *d, const char *path, struct catalog *cata
 
 	if (d->failed || version == 0)
 		return sql_corrupt(d, "it is empty");
-	if (version == DATABASE_VERSION)
-		return samples_init(d) && origins_init(d) && file_load(d, catalog);
+	if (version == DATABASE_VERSION) {
+		good = samples_init(d) && origins_init(d) && file_load(d, catalog);
+		disk_reports_lack(d);
+		return good;
+	}
 	old = *d;
 	*d = (struct database){.path = path, .lock_fd = -1};
 	good = samples_init(d) && instances_init(d) && origins_init(d) &&

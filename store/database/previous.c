@@ -104,6 +104,9 @@ void previous_compare(struct database *d, struct catalog *catalog)
 		    (c.version = database_version(d, &s->publication, s->type)))
 			compare_place(&c, s);
 	}
+	/* Without its log, that file does not know all that has followed. */
+	if (disk_lacks_wal(&previous))
+		gaps_open(d);
 	if (previous.failed)
 		complain("the restore goes on, but cannot tell which samples the backup lacks");
 	database_close(&previous);

@@ -303,7 +303,8 @@ void database_make_room(struct database *d, int64_t now_wall_ns)
 		database_commit(d);
 		database_checkpoint(d);
 	}
-	sql_execute(d, "PRAGMA synchronous = FULL; PRAGMA wal_checkpoint");
+	sql_execute(d, "PRAGMA synchronous = FULL");
+	disk_checkpoint(d);
 }
 
 /* The age of a KEEP_LAST origin counts from about the end of its last value. */

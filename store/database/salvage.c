@@ -100,12 +100,13 @@ static struct origin *restore_origin(struct database *d, const struct block *b)
 	return o;
 }
 
+#define BROKEN_SPANS                                                                               \
+	" FROM spans AS s WHERE end_position - first_position <> (SELECT total(count) FROM blocks" \
+	" WHERE place = s.place AND writer = s.guid AND last_seq BETWEEN s.first_seq AND s.last_seq)"
+
 static void drop_broken_spans(struct database *d)
 {
-	static const char sql[] =
-		"DELETE FROM spans AS s WHERE end_position - first_position <> (SELECT total(count) FROM blocks"
-		" WHERE place = s.place AND writer = s.guid AND last_seq BETWEEN s.first_seq AND s.last_seq)"
-		" RETURNING *";
+	static const char sql[] = "SELECT *" BROKEN_SPANS;
 
 	for (sqlite3_stmt *s = sql_statement(d, sql, NULL, 0); sql_next(d, s);) {
 		struct origin o;
@@ -119,6 +120,7 @@ static void drop_broken_spans(struct database *d)
 		origins_lose(restore_origin(d, &all),
 			     (struct apus_range){span.first_seq, span.last_seq});
 	}
+	sql_execute(d, "DELETE" BROKEN_SPANS);
 }
 
 static bool follows(const struct block *b, const struct block *previous)

@@ -271,6 +271,13 @@ bool database_begin(struct database *d)
 
 bool sql_open(struct database *d, const char *name, int mode)
 {
+	/* An older library takes UPDATE FROM for a syntax error, and sql_fail() that for damage. */
+	if (sqlite3_libversion_number() < 3033000) {
+		complain("a store needs SQLite 3.33 or later, and this is %s; upgrade SQLite",
+			 sqlite3_libversion());
+		d->failed = true;
+		return false;
+	}
 	/* SQLite's counters cost a mutex for each allocation. */
 	sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 	if (sqlite3_open_v2(name, &d->db, mode | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK ||

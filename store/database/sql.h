@@ -107,8 +107,14 @@ bool disk_open(struct database *d);
 void disk_watch(struct database *d);
 /** Renames the write-ahead log of an earlier file at `path`, if there is one, and warns. */
 bool disk_set_wal_aside(const char *path);
-/** True if the file had a write-ahead log at disk_open(). */
-bool disk_had_wal(const struct database *d);
+/** True if a file whose record has been read is missing the write-ahead log with its last samples. */
+bool disk_lacks_wal(const struct database *d);
+/** The same, with a complaint. */
+bool disk_reports_lack(const struct database *d);
+/** Moves the write-ahead log into the file now. Outside a transaction. */
+void disk_checkpoint(struct database *d);
+/** Has btrfs overwrite a file in place, as a full disk requires. That works only while the file is empty. */
+void disk_avoid_copies(int fd);
 /** Before a commit: verifies that the file is the same, and allocates what the checkpoint will need. */
 void disk_reserve(struct database *d);
 /** After a commit: verifies that the next start will find it. */
@@ -136,7 +142,7 @@ void doubts_free(struct database *d);
 
 /* ---- gaps.c ---- */
 
-/** Gives each place of a backup a gap behind its last origin. */
+/** Gives each place of a backup, or of a file without its log, a gap behind its last origin. */
 void gaps_open(struct database *d);
 /** Converts the gaps that older releases have noted, in the open transaction. */
 void gaps_convert(struct database *d);

@@ -157,16 +157,20 @@ static bool is_old_history(struct store *store, const struct writer_state *w,
 	/* A stream's numbers may be known from another of its writers. */
 	const bool returns = w->known_seq && !apus_guid_is_stream(&change->writer);
 
-	if (change->source_time_ns >= started_ns ||
-	    change->reception_time_ns > w->appeared_wall_ns + HISTORY_NS ||
-	    (!returns && w->appeared_wall_ns > started_ns + HISTORY_NS))
+	if (change->source_time_ns >= started_ns)
 		return false;
-	/* The previous run would have heard an older change, unless it ended while it fetched histories. */
+	/* This run has seen neither being written, however late it finds their writers. */
+	if (latest->source_time_ns < started_ns && latest->reception_time_ns >= started_ns)
+		return true;
+	if (change->reception_time_ns > w->appeared_wall_ns + HISTORY_NS)
+		return false;
+	/* The previous run would have heard an older change, unless it got this one from a history too. */
 	if (latest->reception_time_ns < started_ns)
 		return latest->reception_time_ns > 0 &&
 		       latest->source_time_ns < latest->reception_time_ns - LATE_NS;
-	if (w->known_seq || latest->source_time_ns < started_ns ||
-	    w->appeared_wall_ns < latest->reception_time_ns)
+	if (!returns && w->appeared_wall_ns > started_ns + HISTORY_NS)
+		return false;
+	if (w->known_seq || w->appeared_wall_ns < latest->reception_time_ns)
 		return true;
 	return store->discovered_ns &&
 	       !has_left_before(store, &latest->writer, w->appeared_wall_ns);
@@ -382,7 +386,9 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	}
 	row->flags |= ROW_LATE;
 	row->is_out_of_order = row->log;
-	if (!s->is_of_store && w->appeared_wall_ns < store->started_wall_ns + HISTORY_NS &&
+	if (!s->is_of_store &&
+	    (w->appeared_wall_ns < store->started_wall_ns + HISTORY_NS ||
+	     row->sample.source_time_ns < store->started_wall_ns) &&
 	    compare_logical_times(d, w->version, row, latest) > 0)
 		w->overtaker =
 			(struct apus_sample_identity){latest->sample.writer, latest->sample.seq};

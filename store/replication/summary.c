@@ -416,7 +416,7 @@ bool summary_compare(struct summary *s, struct database *d, const struct topic_v
 	enter(&s->reported, &o.guid);
 	complain(
 		"warning: %s and another store differ within numbers %" PRId64 " to %" PRId64
-		" of stream %s on topic %s; compare their --print, and start the wrong one with an empty file",
+		" of stream %s on topic %s; compare their --print, and start the wrong one without its file",
 		d->path, range.first, range.last, guid_to_text(&o.guid, stream),
 		shown(version->publication.topic));
 	return true;

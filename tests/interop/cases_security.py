@@ -7,6 +7,7 @@ The subject decides who begins the handshake, so an exchange runs with the encla
 import functools
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -269,7 +270,8 @@ def refusals():
         store.use("a").apus("record", "--force", "-o", old, "Square")
         expect(eventually(lambda: old.stat().st_mode & 0o777 == 0o600, PATIENCE), "an overwritten file is not private")
         old = Path(world.directory, "old.db")
-        old.touch(0o644)
+        shutil.copy(Path(__file__).parents[1] / "store/data/store-4.db", old)
+        old.chmod(0o644)
         os.chown(old, Paths.user, Paths.user)
         store.use("a").apus("store", "--db", old).wait_error("expires on")
         equal({path.stat().st_mode & 0o777 for path in old.parent.glob("old.db*")}, {0o600}, "modes of a reused store")

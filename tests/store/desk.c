@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The parts of the tests that the commands cannot play.
- * Usage: desk days|jobs|hasty|positions|ends|outage|race|timed|by_source|opaque, beside a store. */
+ * Usage: desk days|jobs|hasty|positions|ends|outage|handed|race|timed|by_source|opaque, beside a store. */
 #include <apus/apus.h>
 #include <apus/raw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define PATIENCE_NS      (30 * APUS_SECOND_NS)
 #define CHECK(condition) check(condition, #condition, __LINE__)
@@ -299,16 +300,48 @@ static void write_without_store(void)
 	confirm(values);
 }
 
-/* On each topic, the second value has the older source time. The writers stay until the input ends. */
+/* A job sets 600 values and gives up their keys, before any store runs. Key 0 gets two values. */
+static void hand_over_values(void)
+{
+	struct apus_qos qos = stored_qos(true, false, false);
+	struct apus_writer *values = open_writer("Square", qos, NULL), *full, *local;
+
+	qos.max_samples = qos.max_instances = 1;
+	full = open_writer("Full", qos, NULL);
+	put(full, 0, 1, APUS_ALIVE);
+	put(full, 0, 0, APUS_UNREGISTER);
+	for (int x = 0; x <= 600; x++) {
+		struct apus_shape value = {.x = x};
+
+		snprintf(value.color, sizeof(value.color), "K%d", x % 600);
+		CHECK(apus_write(values, &value) == 0 && apus_unregister(values, &value) == 0 &&
+		      apus_unregister(values, &value) == 0);
+	}
+	fputs("written\n", stderr);
+	confirm(values);
+	CHECK(apus_writer_wait_matched(full, 1, PATIENCE_NS) == 0);
+	CHECK(apus_writer_wait_stored(full, PATIENCE_NS) == APUS_ELOST);
+	confirm(full);
+	qos.durability = APUS_TRANSIENT_LOCAL;
+	local = open_writer("Square", qos, NULL);
+	CHECK(apus_writer_wait_stored(local, PATIENCE_NS) == APUS_ENOENT);
+}
+
+/* On each topic, the second value has the older source time, of 2.5 s ago. The writers stay until the input ends. */
 static void race(void)
 {
+	struct timespec now;
+	int64_t time_ns;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	time_ns = now.tv_sec * APUS_SECOND_NS + now.tv_nsec - 5 * APUS_SECOND_NS / 2;
 	for (int i = 0; i < 4; i++) {
 		struct apus_writer *w =
 			open_writer(i < 2 ? "Close" : "Far", stored_qos(true, false, false), NULL);
 		const int64_t lead_ns = i % 2 ? 0 : i ? 2 * APUS_SECOND_NS : 1;
 
 		CHECK(apus_write_as(w, &(struct apus_shape){"A", i}, APUS_ALIVE,
-				    APUS_SECOND_NS + lead_ns) == 0);
+				    time_ns + lead_ns) == 0);
 		confirm(w);
 	}
 	fputs("written\n", stderr);
@@ -386,6 +419,8 @@ int main(int argc, char **argv)
 		take_out_of_order();
 	else if (strcmp(argv[1], "outage") == 0)
 		write_without_store();
+	else if (strcmp(argv[1], "handed") == 0)
+		hand_over_values();
 	else if (strcmp(argv[1], "race") == 0)
 		race();
 	else if (strcmp(argv[1], "timed") == 0 || strcmp(argv[1], "by_source") == 0)

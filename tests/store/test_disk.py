@@ -133,14 +133,79 @@ def test_a_backup_that_is_copied_over_the_file(rig):
     on_file(rig, "--check")
 
 
-def test_plain_copies_and_links_are_noticed(rig):
-    store = start_store(rig)
-    shutil.copy(rig.dir / "store.db", rig.dir / "copy.db")
-    store.stop()
+def test_a_hard_link_is_noticed(rig):
+    start_store(rig).stop()
     os.link(rig.dir / "store.db", rig.dir / "link.db")
-    assert "has no write-ahead log" not in start_store(rig).says("hard link").stop().err
-    on_file(rig, "--check", name="copy.db")
-    start(rig, "copy.db").says("has no write-ahead log")
+    start_store(rig).says("hard link")
+
+
+def test_a_file_without_its_log_is_refused_until_a_repair(rig):
+    store = start_store(rig)
+    stream(rig, 1, 3).wait()
+    store.stop()
+    store = start_store(rig)
+    stream(rig, 4, 3).wait()
+    store.kill()
+    shutil.copy(rig.dir / "store.db", rig.dir / "moved.db")
+    for words in ((), ("--check",), ("--accept-losses",)):
+        assert "has no write-ahead log" in on_file(rig, *words, name="moved.db", code=3).err
+    on_file(rig, "--repair", name="moved.db")
+    store = start(rig, "moved.db")
+    equal(numbers(reach(resume(rig), 3).says("lost")), [1, 2, 3])
+    store.stop()
+    # Another program moves the log into the file, and deletes it.
+    change(rig, "SELECT * FROM file")
+    assert not (rig.dir / "store.db-wal").exists()
+    start_store(rig).says("with 6 samples")
+
+
+def test_a_missing_log_is_noticed_after_another_program_has_made_a_checkpoint(rig):
+    store = start_store(rig)
+    stream(rig, 1, 3).wait()
+    change(rig, "PRAGMA wal_checkpoint")
+    for first in (4, 7):
+        stream(rig, first, 3).wait()
+    store.kill()
+    (rig.dir / "store.db-wal").unlink()
+    assert "has no write-ahead log" in on_file(rig, code=3).err
+
+
+def test_only_a_missing_file_starts_a_new_store(rig):
+    for content in (b"", b"\n"):
+        (rig.dir / "store.db").write_bytes(content)
+        assert "is empty" in on_file(rig, code=3).err
+    (rig.dir / "store.db").unlink()
+    (rig.dir / "hung").touch()
+    first = rig.start("store", "--db", "store.db", env=with_hung_disk(rig))
+    wait_for((rig.dir / "store.db").exists, "new file")
+    first.kill()
+    start_store(rig).stop()
+    equal([path.name for path in rig.dir.glob("store.db*")], ["store.db"])
+
+
+def test_a_newer_file_is_not_called_damaged(rig):
+    shutil.copy(HERE / "data" / "store-4.db", rig.dir / "store.db")
+    change(rig, "PRAGMA user_version = 99")
+    for words in ((), ("--check",), ("--repair",), ("--list",), ("--backup", "copy.db"), ("--accept-losses",)):
+        said = [line for line in on_file(rig, *words, code=3).err.splitlines() if line.startswith("apus store:")]
+        assert len(said) == 1 and "use a newer Apus" in said[0], said
+
+
+def test_all_files_of_a_secured_command_are_private(rig):
+    """The enclave is missing, so the store ends after it has opened its files."""
+    def modes(pattern):
+        return {path.stat().st_mode & 0o777 for path in rig.dir.glob(pattern)}
+
+    secured = ("--set", "security.enclave=absent")
+    rig.start("store", "--db", "store.db", umask=0o022).says("serving").kill()
+    shutil.copy(rig.dir / "store.db", rig.dir / "open.db")
+    on_file(rig, "--backup", "copy.db", *secured)
+    equal((modes("store.db*"), modes("copy.db*")), ({0o644}, {0o600}))
+    on_file(rig, "--restore", "copy.db", name="open.db")
+    with contextlib.closing(sqlite3.connect(rig.dir / "store.db")) as db:
+        db.execute("SELECT * FROM file").fetchall()  # keeps the log in place
+        on_file(rig, *secured, code=3)
+        equal((len(list(rig.dir.glob("store.db*"))), modes("store.db*"), modes("open.db")), (3, {0o600}, {0o600}))
 
 
 def test_a_restore_keeps_the_previous_file(rig):

@@ -180,7 +180,7 @@ def test_a_reader_that_never_blocks_does_not_stop_a_stored_feed(rig):
 
 def test_samples_that_no_store_has_had_are_reported(rig):
     sub = resume(rig)
-    stream(rig, 1, 5).wait()
+    stream(rig, 1, 5).wait(3)
     start_store(rig)
     stream(rig, 6, 1, "--stores", 1).wait()
     equal(numbers(reach(sub, 6).says("samples 1 to 5 of")), [6])

@@ -399,7 +399,7 @@ def test_a_full_store_acknowledges_only_what_it_has(rig):
 
 def test_a_store_of_other_topics_is_no_store(rig):
     start_store(rig, "Other")
-    assert "finds no store" in rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 1)).wait().err
+    assert "finds no store" in rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 1)).wait(3).err
 
 
 def test_ownership_and_lifespan(rig):
@@ -419,7 +419,7 @@ def test_ownership_and_lifespan(rig):
 
 def test_a_writer_without_a_store_warns(rig):
     rig.start("pub", "Square", "--qos", TRANSIENT).says("finds no store").wait()
-    assert "finds no store" in rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 1)).wait().err
+    assert "finds no store" in rig.start("pub", "Square", "--qos", PERSISTENT).feed(shape("RED", 1)).wait(3).err
 
 
 def test_each_schema_version_keeps_opening(rig):

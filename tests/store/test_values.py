@@ -3,6 +3,7 @@
 """KEEP_LAST values that reach a store late, end or get lost. See rig.py for the usage."""
 
 import shutil
+import signal
 import time
 
 from common import HERE, equal, main, shape, wait_for
@@ -11,7 +12,7 @@ from test_failover import DAY, holds, start
 from test_history import built, joining
 from test_peers import replace_disk_twice, values_in
 from test_resume import numbers, reach, resume
-from test_store import BRIEF_LEASE, PERSISTENT, ask, listen, start_store
+from test_store import BRIEF_LEASE, LOG, PERSISTENT, TRANSIENT, ask, listen, start_store
 
 BRIEFLY = ("--keep-disposed", 0.01)
 END_RED = ("--dispose", '{"color":"RED"}')
@@ -119,6 +120,46 @@ def test_stores_agree_on_values_that_they_heard_in_opposite_orders(rig):
     first = start_store(rig)
     wait_for(lambda: sorted(printed(rig)) == wanted, "agreement")
     equal(("topic Far is dropped" in first.err, sorted(printed(rig, name="second.db"))), (2 in wanted, wanted))
+
+
+def test_an_unregister_erases_no_value_that_the_store_lacks(rig):
+    writer = rig.spawn(built(rig, "desk"), "handed", env=joining(rig)).says("written")
+    start_store(rig)
+    writer.wait()
+    equal(sorted(printed(rig, "Square")), list(range(1, 601)))
+
+
+def test_source_times_order_what_was_written_before_the_start(rig):
+    """The store finds the writers of the older samples long after the others."""
+    topics, writers = {"Values": PERSISTENT, "Log": LOG}, []
+    for x in (1, 2):
+        for topic, qos in topics.items():
+            witness = rig.subscribe(topic, 1, "--type", "ShapeType")
+            writers.append(rig.start("pub", topic, "--qos", qos, "--wait-matched", 1).feed(shape("RED", x)))
+            witness.wait()
+    for writer in writers[:2]:
+        writer.child.send_signal(signal.SIGSTOP)
+    start_store(rig)
+    holds(rig, 2)
+    time.sleep(3.1)  # The store no longer expects histories.
+    for writer in writers[:2]:
+        writer.child.send_signal(signal.SIGCONT)
+    wait_for(lambda: ask(rig, "SELECT count(*) FROM writers") == 4, "older samples")
+    for writer in writers:
+        writer.wait()
+    wait_for(lambda: ask(rig, "SELECT count(*) FROM writers WHERE ended") == 4, "end of the writers")
+    equal(printed(rig, "Values"), [2])
+    equal(numbers(reach(listen(rig, LOG, "Log"), 2)), [1, 2])
+
+
+def test_a_command_fails_if_its_samples_reach_no_store(rig):
+    recorder = rig.start("record", "-o", "day.mcap")
+    for qos in (PERSISTENT, TRANSIENT, "reliability=best_effort,durability=persistent"):
+        writer = rig.start("pub", "Square", "--qos", qos, "--wait-matched", 1).feed(shape("RED", 1))
+        assert "not stored" in writer.wait(3).err
+    recorder.stop()
+    assert "not stored" in rig.run("replay", "day.mcap", code=3).err
+    rig.run("pub", "Square", "--qos", PERSISTENT)  # without a sample
 
 
 def test_a_reader_that_resumes_is_told_once_of_a_forgotten_dispose(rig):

@@ -169,6 +169,7 @@ static pid_t start_store(const char *path)
 	pid_t child;
 
 	snprintf(domain, sizeof(domain), "%d", DOMAIN + 12 * ((int)getpid() % 11));
+	assert_int_equal(unlink(path), 0); /* a store refuses an empty file */
 	child = fork();
 	assert_true(child >= 0);
 	if (child)
