@@ -17,10 +17,13 @@ market_programs += executable('cyclone', 'cyclone.c', market_cyclone_idl.process
 market_programs += executable('failover', '../../bench/failover/failover.c', '../../bench/common/common.c',
   '../../bench/common/apus.c', include_directories: root, dependencies: apus_dep,
   build_by_default: get_option('tests'))
+if dpdk_dep.found()
+  market_programs += libapus_dpdk
+endif
 alias_target('market', market_programs)
 
 if get_option('tests')
-  test('demo', find_program('../../scripts/lib/demo_view.py'), depends: market_programs,
-    args: ['--build', meson.project_build_root(), '--seconds', '3'], suite: 'bench',
-    is_parallel: false, timeout: 120)
+  test('demo', find_program('../../tests/bench/demo.py'), depends: market_programs,
+    args: [meson.project_build_root(), dpdk_dep.found().to_string('with-dpdk', 'without-dpdk')], suite: 'bench',
+    is_parallel: false, timeout: 150)
 endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How the feed and the subscriber set up Apus for the lowest latency. With MARKET_UDP in the
  * environment they use the network instead of shared memory. With MARKET_BURSTY the quotes come in
- * random bursts, on several topics. */
+ * random bursts, on several topics. Variables such as APUS_TRANSPORT can move them to a DPDK port. */
 #ifndef APUS_EXAMPLES_MARKET_SETUP_H
 #define APUS_EXAMPLES_MARKET_SETUP_H
 
@@ -43,7 +43,6 @@ static inline struct apus_participant *join_market(int core)
 	char domain[8], why[256] = "no memory";
 	const char *const settings[][2] = {
 		{"domain", domain},
-		{"interfaces", "127.0.0.1"}, /* the example stays on this host */
 		{"shm", getenv("MARKET_UDP") ? "off" : "on"},
 		{"worker.mode", "driven"}, /* this thread polls, so no sample waits for a wake-up */
 		{"lease", "1s"}, /* peers on the network notice a dead feed after this time */
@@ -55,6 +54,10 @@ static inline struct apus_participant *join_market(int core)
 	snprintf(domain, sizeof(domain), "%d", MARKET_DOMAIN);
 	for (size_t i = 0; rc == 0 && i < sizeof(settings) / sizeof(settings[0]); i++)
 		rc = apus_config_set(config, settings[i][0], settings[i][1], why, sizeof(why));
+	if (rc == 0 && !getenv("APUS_DPDK_PORT")) /* the example stays on this host */
+		rc = apus_config_set(config, "interfaces", "127.0.0.1", why, sizeof(why));
+	if (rc == 0)
+		rc = apus_config_load_environment(config, why, sizeof(why));
 	if (rc == 0)
 		rc = apus_participant_create(config, &participant, why, sizeof(why));
 	apus_config_destroy(config);

@@ -6,7 +6,7 @@ First an order gateway is killed, with standard ownership and with a redundant s
 A primary and a standby feed publish 5,000 symbols. Two Apus subscribers filter them over shared
 memory, and a Cyclone DDS subscriber takes all of them over UDP. Half-way, the primary is killed.
 Those five processes may share cores, so the delay is measured afterwards: one feed sends bursts on 16 topics
-to one subscriber.
+to one subscriber, over shared memory, a DPDK port and UDP.
 Next a fast feed serves one subscribing process and then 16, each with its own filter.
 Then the feed runs at the highest rate that five subscribers keep up with, over shared memory and over UDP.
 The script then restarts itself in a network namespace that loses packets, and runs a fast feed over UDP.
@@ -26,6 +26,7 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable
+from typing import Optional
 
 RATE, BURSTY_RATE, FAST_RATE = 20000, 100000, 500000
 SYMBOLS, DEADLINE_NS = 5000, 2e9  # as in market.h
@@ -44,7 +45,7 @@ FAN_OUT_FILTERS = [f"bid BETWEEN {low} AND {low + 59}" for low in range(10, 458,
 # A rate counts as sustained if each subscriber gets this part of its quotes. KEEP_LAST replaces the rest.
 SUSTAINED_SHARE = 0.99
 UNPACED_RATE, RATE_TRIALS = 10**9, 5
-ROUTES = ("shared memory", "UDP on loopback")
+SHARED_MEMORY, PORT, UDP = "shared memory", "DPDK on memif", "UDP on loopback"
 PATIENCE_S = 20
 FRAME_S = 0.5
 BOLD, GREEN, RED, PLAIN = "\033[1m", "\033[32m", "\033[31m", "\033[0m"
@@ -60,9 +61,11 @@ class Program:
     reports: list[dict[str, int]] = dataclasses.field(default_factory=lambda: [{}, {}])
 
     def listen(self) -> None:
-        for line in self.process.stdout or ():
-            if line.endswith("}\n"):
-                self.reports.append(json.loads(line))
+        assert self.process.stdout
+        with self.process.stdout as lines:
+            for line in lines:
+                if line.endswith("}\n"):
+                    self.reports.append(json.loads(line))
 
     def last(self, key: str) -> int:
         return self.reports[-1].get(key, 0)
@@ -95,10 +98,13 @@ class Demo:
         self.uses_udp = options.lossy
         self.is_bursty = False
 
-    def start(self, name: str, note: str, program: str, *arguments: object) -> Program:
+    def start(self, name: str, note: str, program: str, *arguments: object,
+              settings: Optional[dict[str, str]] = None, stderr: Optional[int] = None) -> Program:
+        """The user's own APUS_* variables are left out: they could send the quotes to a real network."""
+        inherited = {key: value for key, value in os.environ.items() if not key.startswith("APUS_")}
         path = os.path.join(self.options.build, "examples", "market", program)
-        process = subprocess.Popen([path, *map(str, arguments)], stdout=subprocess.PIPE, text=True,
-                                   env={**os.environ, "XDG_RUNTIME_DIR": self.directory,
+        process = subprocess.Popen([path, *map(str, arguments)], stdout=subprocess.PIPE, stderr=stderr, text=True,
+                                   env={**inherited, **(settings or {}), "XDG_RUNTIME_DIR": self.directory,
                                         **({"MARKET_UDP": "1"} if self.uses_udp else {}),
                                         **({"MARKET_BURSTY": "1"} if self.is_bursty else {})})
         started = Program(name, note, process)
@@ -124,6 +130,11 @@ class Demo:
         self.subscribers.append(self.start("Cyclone DDS, UDP", "no filter", "cyclone", seconds))
 
     def stop_all(self) -> None:
+        """All stop before the first one ends, because a process can crash if its memif's other end leaves."""
+        for program in self.feeds + self.subscribers:
+            program.process.send_signal(signal.SIGSTOP)
+            if program.process.returncode is None:
+                os.waitid(os.P_PID, program.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
         for program in self.feeds + self.subscribers:
             program.process.kill()
             program.process.wait()
@@ -246,16 +257,41 @@ class Orders(Demo):
 class Latency(Demo):
     """One feed and one subscriber, each on its own core. With more, the figure would be the scheduler's."""
 
+    def port(self, role: str, address: str) -> dict[str, str]:
+        """The settings for one end of a memif, a cable made of shared memory."""
+        library = os.path.join(os.path.abspath(self.options.build), "dataplane", "io", "dpdk", "libapus-dpdk.so")
+        return {"APUS_TRANSPORT": "dpdk", "APUS_DPDK_LIBRARY": library, "APUS_DPDK_HUGEPAGES": "no",
+                "APUS_DPDK_PORT": f"net_memif0,role={role},socket=apus-demo-{os.getpid()}",
+                "APUS_DPDK_ADDRESS": address}
+
+    def open_port(self, core: int, seconds: int) -> str:
+        """Starts the subscriber, as the memif's server. Returns why DPDK cannot run, or "" once it listens."""
+        with tempfile.TemporaryFile("w+") as log:
+            server = self.start(PORT, "", "subscriber", core, seconds, "", settings=self.port("server", "10.77.0.1/24"),
+                                stderr=log.fileno())
+            self.subscribers = [server]
+            self.show(PATIENCE_S, "", lambda: bool(server.last("time_ns")) or server.process.poll() is not None)
+            if server.last("time_ns"):
+                return ""
+            self.stop_all()
+            log.seek(0)
+            return log.read().strip().rpartition("\n")[2] or "the port has not opened"
+
     def run(self) -> bool:
         print(f"\nA bursty feed: {BURSTY_RATE:,} quotes/s on 16 topics, in bursts of about 8, to one polling loop")
         print(f"  {'from due to taken':<19}{'p50':>10}{'p99':>10}   (medians of each half second)")
-        cores, seconds = sorted(os.sched_getaffinity(0)), round(self.options.seconds + PATIENCE_S)
+        cores, seconds = sorted(os.sched_getaffinity(0)), round(self.options.seconds + 3 * PATIENCE_S)
         self.live, self.is_bursty = False, True
-        for route in ROUTES:
-            self.uses_udp = route != ROUTES[0]
-            subscriber = self.start(route, "", "subscriber", cores[-1], seconds, "")
-            self.subscribers = [subscriber]
-            self.feeds = [self.start("primary", "", "feed", cores[0], seconds, PRIMARY, BURSTY_RATE)]
+        for route in (SHARED_MEMORY, PORT, UDP):
+            self.uses_udp = route != SHARED_MEMORY
+            if route != PORT:
+                self.subscribers = [self.start(route, "", "subscriber", cores[-1], seconds, "")]
+            elif reason := self.open_port(cores[-1], seconds):
+                print(f"  {route:<19}left out: {reason}", flush=True)
+                continue
+            subscriber = self.subscribers[0]
+            self.feeds = [self.start("primary", "", "feed", cores[0], seconds, PRIMARY, BURSTY_RATE,
+                                     settings=self.port("client", "10.77.0.2/24") if route == PORT else None)]
             if not self.await_feed(PRIMARY, "Waiting for the feed."):
                 return False
             first = len(subscriber.reports)
@@ -323,8 +359,8 @@ class TopRate(Demo):
     def run(self) -> bool:
         print("\nThe same topic at the highest rate that five processes keep up with, each with 1,000 symbols\n")
         self.live = False
-        for route in ROUTES:
-            self.uses_udp, rate = route != ROUTES[0], UNPACED_RATE
+        for route in (SHARED_MEMORY, UDP):
+            self.uses_udp, rate = route == UDP, UNPACED_RATE
             for _ in range(RATE_TRIALS):
                 written, share = self.trial(rate)
                 if not written:
