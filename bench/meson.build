@@ -135,6 +135,7 @@ endif
 foreach name, parts : desk_carriers
   desk = executable('routes_desk_' + name, 'desk/desk.c', parts[0], link_with: e2e_lib, include_directories: root,
     dependencies: [apus_dep, cc.find_library('m', required: false)] + parts[1])
+  routes_programs += name == 'frames' ? [desk, libapus_dpdk] : desk
   desk_routes = {'shm': ['--route', 'shm'], 'udp': ['--route', 'udp'], 'flood': ['--route', 'udp', '--flood']}
   if name == 'frames'
     desk_routes = {'memif': ['--route', 'port', '--set', 'dpdk.port=net_memif0,role=server|net_memif0,role=client']}

@@ -2,6 +2,7 @@
 """The rows of scripts/bench about a desk's feed (bench/desk/desk.h): several topics, random bursts, and one loop."""
 
 import os
+import sys
 
 import bench_transports
 import plot
@@ -12,6 +13,9 @@ BY_POLL, WAITSET, URING = f"{APUS}, send.thread = worker", f"{APUS}, waitset", f
 BURSTS = ["--burst", "8"]
 ROUTES = {"shared memory": "shm", "UDP": "udp"}
 PORTS = ("memif", "AF_XDP")
+TRANSPORTS = (*PORTS, "UDP", "shared memory")
+# With the default of --time, a run takes 1 s. In a shorter one, a single pause of the host decides the p99.
+STRETCH = 5
 # The rates of the plot. A row without --rate has USUAL_RATE.
 RATES = {30_000: "30 k", 100_000: "100 k", 300_000: "300 k", 1_000_000: "1 M"}
 USUAL_RATE = 100_000
@@ -67,27 +71,40 @@ def contenders(transport: str, name: str, options: list[str], more: dict[str, li
 def over_port(port: str, name: str, build: str) -> list[Row]:
     device, link = (bench_transports.memif("desk"), None) if port == "memif" else (bench_transports.XDP, Link(True))
     topic, options = f"{port}, {name}", [*PORT[name], "--route", "port"]
-    ways = {APUS: [], BY_POLL: settings("send.thread=worker"), WAITSET: ["--waitset"]}
+    ways: dict[str, list[str]] = {APUS: [], BY_POLL: settings("send.thread=worker"), WAITSET: ["--waitset"]}
     ours = options + settings(*bench_transports.over_port(device, build)[1])
     return [Row(topic, FRAMES, "desk_frames", options + settings("dpdk.port=" + device), modes=("stream",), link=link),
             *(Row(topic, label, "desk_apus", ours + words, FRAMES, ("stream",), link)
               for label, words in ways.items() if label == APUS or name == LEADING)]
 
 
+def usable_ports(build: str) -> tuple[str, ...]:
+    if not os.path.exists(bench_transports.program("desk_frames", build)):
+        return ()
+    if os.access("/run", os.W_OK):  # the user ID is 0 in a user namespace too
+        return PORTS
+    print("bench: AF_XDP is left out: it needs root", file=sys.stderr)
+    return PORTS[:1]
+
+
 def rows(build: str) -> list[Row]:
     variants = {f"{APUS}, {name}": words for name, words in VARIANTS.items()}
     senders = {BY_POLL: settings("send.thread=worker"), URING: settings("send.thread=worker", "transport=io_uring")}
-    has_dpdk = os.path.exists(bench_transports.program("desk_frames", build))
-    return [*(row for port in PORTS * has_dpdk for name in PORT for row in over_port(port, name, build)),
+    return [*(row for port in usable_ports(build) for name in PORT for row in over_port(port, name, build)),
             *(row for name, options in UDP.items()
               for row in contenders("UDP", name, options, senders if "bursts" in name else {})),
             *(row for name, options in SHARED_MEMORY.items()
               for row in contenders("shared memory", name, options, variants if name == LEADING else {}))]
 
 
+# The topics of the manual's two tables, in their order.
+DELAY_TOPICS = [f"{transport}, {name}" for transport in TRANSPORTS for name in (LEADING, TICKS)
+                if name == LEADING or transport in ROUTES]
+RATE_TOPICS = [f"{transport}, {FLOOD}" for transport in TRANSPORTS]
+
+
 def is_in_table(topic: str) -> bool:
-    """The manual's table has the leading feed, and the same bursts on one topic."""
-    return topic.partition(", ")[2] in (LEADING, TICKS)
+    return topic in DELAY_TOPICS + RATE_TOPICS
 
 
 def name_at(rate: int) -> str:
@@ -95,7 +112,7 @@ def name_at(rate: int) -> str:
 
 
 def manual_rows(build: str) -> list[Row]:
-    """The rows of the manual's table, and then the other rates of its plot."""
+    """The rows of the manual's tables, and then the other rates of its plot."""
     return [*(row for row in rows(build)
               if is_in_table(row.topic) and row.label in (HAND, FRAMES, AERON, APUS, BY_POLL, URING, WAITSET)),
             *(row for transport in ROUTES for rate in RATES if rate != USUAL_RATE
@@ -112,8 +129,9 @@ def draw(panels: dict[str, list[Result]]) -> str:
     return plot.draw("Delay of quotes in bursts on 16 topics (less is better). A vertical line spans the rounds",
                      "samples per second", RATES, colours,
                      {f"{name}, {title}": {label: points(found, label, f"{name}_ns") for label in colours}
-                      for title, found in panels.items() for name in ("p50", "p99")})
+                      for title, found in panels.items() for name in ("p50", "p99")
+                      if points(found, APUS, f"{name}_ns")})
 
 
 GROUPS = {"desk": Group(rows, (Column("Delay, p50", "stream", "p50_ns"), Column("p99", "stream", "p99_ns"),
-                               Column("Rate", "stream", "samples_per_second")), stretch=5)}
+                               Column("Rate", "stream", "samples_per_second")), stretch=STRETCH)}

@@ -140,7 +140,7 @@ def load_plot(rows: list[Result]) -> str:
 GROUPS = {
     "bypass": Group(bypass_rows, (Column("Round trip", "latency", "p50_ns"), RATE)),
     "tick": Group(tick_rows, (Column("Tick to trade, p50", "stream", "p50_ns"),
-                              Column("p99", "stream", "p99_ns", has_ratio=False))),
+                              Column("p99", "stream", "p99_ns", has_ratio=False)), stretch=5),
     "loss": Group(loss_rows, (RATE,)),
     "bursts": Group(burst_rows, (Column("Last sample arrives, p50", "stream", "p50_ns"),
                                  Column("p99", "stream", "p99_ns", has_ratio=False))),

@@ -3,8 +3,8 @@
 
 from compare import Result
 
-# The README's table is made of these. The first one that the file has gives the usual origin.
-HEADLINE = ("desk", "topics")
+# The README's table is made of this benchmark, and it gives the usual origin.
+HEADLINE = "desk"
 
 
 def origin(benchmark: Result) -> tuple[str, ...]:
@@ -19,7 +19,7 @@ def facts(data: dict[str, Result], name: str) -> list[str]:
 
 
 def usual(data: dict[str, Result]) -> str:
-    return next(name for name in (*HEADLINE, *data) if name in data)
+    return next(name for name in (HEADLINE, *data) if name in data)
 
 
 def differences(data: dict[str, Result], name: str) -> list[str]:

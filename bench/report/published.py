@@ -68,14 +68,15 @@ class Bench:
         return probe if "failure" in probe else {"placement": probe["placement"], **run()}
 
     def routes(self, rows: list[Row], stretch: float = 1, keys: tuple[str, ...] = ()) -> list[Job]:
-        """Without `keys`, a stream gives its rate, and any other mode its times."""
+        """A flood gives its rate. Without `keys`, so does a stream, and any other mode gives its times."""
         def run(row: Row, mode: str) -> Result:
             block = rig.run(row, mode)
             if "failure" in block:
                 return block
             if peer := PEERS.get(row.program.removeprefix("desk_")):
                 self.peers.add(f"{peer} {block['version']}")
-            kept = {key: block[key] for key in (*(keys or (RATE if mode == "stream" else TIMES)), "placement")}
+            wanted = RATE if "--flood" in row.options else keys or (RATE if mode == "stream" else TIMES)
+            kept = {key: block[key] for key in (*wanted, "placement")}
             return kept if all(kept.values()) else {"failure": "nothing arrived"}
 
         rig = compare.Rig(rows, self.chosen, self.build, self.stack, stretch)
@@ -90,12 +91,9 @@ def output(*command: str) -> Result:
 
 
 def desk_jobs(bench: Bench) -> list[Job]:
-    """The table gets its rounds before the other points of the plot.
-
-    One pause of the host decides a run's p99. So the runs are short and many, and most of them meet none.
-    """
+    """The tables get their rounds before the other points of the plot."""
     return [dataclasses.replace(job, needs_both_placements=desk.is_in_table(job.topic))
-            for job in bench.routes(desk.manual_rows(bench.build), 0.5, TIMES)]
+            for job in bench.routes(desk.manual_rows(bench.build), desk.STRETCH, TIMES)]
 
 
 def topic_jobs(bench: Bench) -> list[Job]:
@@ -151,7 +149,7 @@ def bypass_jobs(bench: Bench) -> list[Job]:
 
 
 def tick_jobs(bench: Bench) -> list[Job]:
-    return bench.routes(network.tick_rows(bench.build), keys=TIMES)
+    return bench.routes(network.tick_rows(bench.build), network.GROUPS["tick"].stretch, TIMES)
 
 
 def write_jobs(bench: Bench) -> list[Job]:
@@ -265,7 +263,7 @@ def ros_jobs(bench: Bench) -> list[Job]:
 
 # The jobs of each benchmark, its seconds, and its most rounds. Time that one leaves or overdraws is shared by the rest.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
-    "desk": (desk_jobs, 140, 11),
+    "desk": (desk_jobs, 480, 7),
     "topics": (topic_jobs, 350, 5),
     "gateway": (gateway_jobs, 15, 5),
     "failover": (failover_jobs, 20, 7),
@@ -278,7 +276,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "robot": (robot_jobs, 240, 3),
     "subscribers": (subscriber_jobs, 60, 5),
     "bypass": (bypass_jobs, 55, 5),
-    "tick": (tick_jobs, 15, 7),
+    "tick": (tick_jobs, 30, 7),
     "write": (write_jobs, 20, 5),
     "load": (load_jobs, 100, 5),
     "paths": (path_jobs, 100, 2),

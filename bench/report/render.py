@@ -29,10 +29,11 @@ from results import Figures
 
 ROOT = Path(__file__).resolve().parents[2]
 RESULTS = ROOT / "bench" / "results.json"
-PAGES = (ROOT / "README.md", ROOT / "docs" / "reference" / "benchmarks.md")
+PAGES = (ROOT / "README.md", ROOT / "docs" / "reference" / "benchmarks.md", ROOT / "docs" / "operate" / "tuning.md")
 BLOCK = re.compile(r"(<!--figures:([\w.]+)-->\n).*?(<!--end-->)", re.S)
 PLOTS = {"desk": "Delay of a feed against load", "load": "Latency against load"}
-NOT_MEASURED = "Not measured for this release."
+NO_RUNS = "Not measured"
+NOT_MEASURED = f"{NO_RUNS} for this release."
 
 
 class Column(NamedTuple):
@@ -52,7 +53,8 @@ WHOLE, TENTHS = "{:,.0f}".format, "{:.1f}".format
 RATE = Column("Samples received", "samples_per_second", formats.rate_text, True)
 # The titles of a row's topic and label, and the columns. A topic without a title is left out.
 TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
-    "desk": (("Feed", "Implementation"), (Column("Delay, p50", "p50_ns"), Column("p99", "p99_ns"))),
+    "desk": (("Feed", "Implementation"), (Column("Delay, p50", "p50_ns", has_ratio=True), Column("p99", "p99_ns"))),
+    "desk.rate": (("", "Implementation"), (RATE,)),
     "topics": (("", "Implementation"), (Column("One way", "p50_ns", one_way), Column("p99", "p99_ns", one_way),
                                         Column("Sustained rate", RATE.key, RATE.say))),
     "ros": (("Graph", "Middleware"), (Column("CPU, % of a core", "cpu_percent", WHOLE, True), Column("p50", "p50_ns"),
@@ -84,6 +86,8 @@ TABLES: dict[str, tuple[tuple[str, ...], tuple[Column, ...]]] = {
                                             Column("Idle, % of a core", "idle_percent", TENTHS))),
     "discovery": (("Implementation",), (Column("Bytes", "bytes", WHOLE),)),
 }
+# How the README names the transports, for readers who are new to them.
+ROUTE_NAMES = {"memif": "DPDK on memif", "AF_XDP": "DPDK on AF_XDP", topics.UDP: "kernel UDP socket"}
 COMPARED = {"defaults": topics.DEFAULTS, "plain": topics.PLAIN, "market": topics.MARKET}
 
 
@@ -122,7 +126,7 @@ def row_table(name: str, figures: Figures) -> str:
 
 
 def transport_of(row: Result) -> str:
-    return str(topics.UDP if topics.UDP in row["topic"] + row["label"] else topics.SHM)
+    return str(next((one for one in desk.TRANSPORTS if one in row["topic"] + row["label"]), topics.SHM))
 
 
 def rows_over(transport: str, rows: list[Result]) -> list[Result]:
@@ -130,26 +134,43 @@ def rows_over(transport: str, rows: list[Result]) -> list[Result]:
 
 
 def placed(rows: list[Result]) -> dict[str, Figures]:
-    """The rows of shared memory in each placement that they met, and those of UDP in the one with most rounds."""
-    parts = [*(Figures([row for row in rows_over(topics.SHM, rows) if placement in row["runs"]], placement)
-               for placement in results.PLACEMENTS),
-             results.by_placement(rows_over(topics.UDP, rows))[0]]
-    return {f"{transport_of(part.rows[0])}, {part.placement}": part for part in parts if any(part.rounds)}
+    """The rows of shared memory in each placement that they met, and the others in the one with most rounds.
+
+    The transports keep the order of the rows.
+    """
+    def parts(transport: str) -> list[Figures]:
+        found = rows_over(transport, rows)
+        if transport != topics.SHM:
+            return results.by_placement(found)[:1]
+        return [Figures([row for row in found if one in row["runs"]], one) for one in results.PLACEMENTS]
+
+    return {f"{transport}, {part.placement}": part for transport in dict.fromkeys(map(transport_of, rows))
+            for part in parts(transport) if any(part.rounds)}
 
 
 def missing(rows: list[Result]) -> list[str]:
     """The placements that the rows of shared memory have never met."""
-    return [one for one in results.PLACEMENTS if f"{topics.SHM}, {one}" not in placed(rows)]
+    return [one for one in results.PLACEMENTS
+            if rows_over(topics.SHM, rows) and f"{topics.SHM}, {one}" not in placed(rows)]
 
 
-def placed_table(rows: list[Result], head: Sequence[str], lines: Callable[[Figures], list[list[str]]]) -> str:
-    """The first column names the transport, so no other does."""
-    transport, parts = f"(?:{topics.SHM}|{topics.UDP})", placed(rows)
+def placed_table(rows: list[Result], head: Sequence[str], lines: Callable[[Figures], list[list[str]]],
+                 expected: Sequence[str] = ()) -> str:
+    """The first column names the transport, so no other does. An `expected` transport without runs says so."""
+    transport, parts = f"(?:{'|'.join(desk.TRANSPORTS)})", placed(rows)
+    measured = {transport_of(part.rows[0]) for part in parts.values()}
     return table(["Transport, cores", *head],
-                 [[title, *(re.sub(f"^{transport}(?:, |$)|, {transport}", "", text) for text in line)]
-                  for title, part in parts.items() for line in lines(part)],
+                 [*([title, *(re.sub(f"^{transport}(?:, |$)|, {transport}", "", text) for text in line)]
+                    for title, part in parts.items() for line in lines(part)),
+                  *([one, NO_RUNS, *[""] * (len(head) - 1)] for one in expected if one not in measured)],
                  results.caption([count for part in parts.values() for count in part.rounds] or [0], rows)
                  + "".join(f" The cores were never {one} during these runs." for one in missing(rows)))
+
+
+def desk_table(name: str, rows: list[Result]) -> str:
+    order = desk.RATE_TOPICS if name == "desk.rate" else desk.DELAY_TOPICS
+    shown = [row for topic in order for row in rows if row["topic"] == topic]
+    return placed_table(shown, row_head(name), partial(row_lines, name), desk.TRANSPORTS) if shown else NOT_MEASURED
 
 
 def compared_rows(rows: list[Result], topic: str) -> list[Result]:
@@ -167,28 +188,24 @@ def compared_rows(rows: list[Result], topic: str) -> list[Result]:
                             for placement, runs in row["runs"].items()}} for row in rows if row["topic"] == topic]
 
 
-def summary_table(data: dict[str, Result]) -> str:
-    """The medians of the leading feed, and then the highest rates."""
-    def line(part: Figures, columns: Sequence[Column], label: str) -> list[str]:
-        def values(name: str, column: Column) -> list[float]:
-            return part.values(part.rows[0]["topic"], label.format(name), column.key)
+def summary_table(rows: list[Result]) -> str:
+    """The medians of the leading feed's delay over each transport, and then those of its highest rate."""
+    def figure(part: Figures, topic: str, label: str, columns: Sequence[Column]) -> str:
+        texts = [one.say(median) for one in columns if (median := part.median(topic, label, one.key))]
+        return texts[0] + "".join(f" ({text})" for text in texts[1:]) if texts else NO_RUNS
 
-        ratios = [results.ratio(values("Apus", column), values("Aeron", column)) for column in columns]
-        return [*(", ".join(one.say(statistics.median(values(name, one))) for one in columns if values(name, one))
-                  for name in names), ", ".join(f"{ratio}×" for ratio in ratios if ratio)]
+    def line(transport: str, feed: str, columns: Sequence[Column]) -> list[str]:
+        topic, is_port = f"{transport}, {feed}", transport in desk.PORTS
+        parts = placed([row for row in rows if row["topic"] == topic]).values()
+        return [", ".join(filter(None, [ROUTE_NAMES.get(transport, transport),
+                                        " / ".join(part.placement for part in parts)])),
+                *(label and (" / ".join(figure(part, topic, label, columns) for part in parts) or NO_RUNS)
+                  for label in (desk.APUS, desk.FRAMES if is_port else desk.HAND, "" if is_port else desk.AERON))]
 
-    names, lines, notes = ("Apus", "Aeron", "Cyclone DDS"), [], []
-    feed, rates = (data.get(name, {}).get("rows", []) for name in origins.HEADLINE)
-    workloads = {"Feed: delay, p50 and p99": [row for row in feed if row["topic"].endswith(desk.LEADING)],
-                 "Highest rate": compared_rows(rates, topics.PLAIN),
-                 "With market data": compared_rows(rates, topics.MARKET),
-                 "With default settings": compared_rows(rates, topics.DEFAULTS)}
-    for number, (title, rows) in enumerate(workloads.items()):
-        lines += [[title, where, *(line(part, [RATE], f"{{}}, {transport_of(part.rows[0])}") if number
-                                   else line(part, TABLES["desk"][1], "{}"))] for where, part in placed(rows).items()]
-        notes += [f"The cores were never {one} for the rows *{title}*." for one in missing(rows) if rows]
-    notes += [f"The rates were measured with {mark}." for mark in [rates and origins.mark(data, "topics")] if mark]
-    return table(["Figure", "Transport, cores", *names, "Apus ÷ Aeron"], lines, " ".join(notes))
+    figures = {"Delay, p50 (p99)": (desk.LEADING, TABLES["desk"][1]), "Highest rate": (desk.FLOOD, (RATE,))}
+    return table(["Figure", "Transport, cores", "Apus", "Bare frames, socket or ring", "Aeron"],
+                 [[title, *line(transport, *what)] for title, what in figures.items()
+                  for transport in desk.TRANSPORTS], "").rstrip()
 
 
 def subscriber_lines(figures: Figures) -> list[list[str]]:
@@ -246,18 +263,18 @@ def figures_text(benchmark: str, view: str, rows: list[Result], page: Path) -> s
         return placed_table(rows, ("Topic", "Implementation", "A write to 1", "To 32", "Received by each of 16"),
                             subscriber_lines)
     if benchmark == "desk":
-        rows = [row for row in rows if desk.is_in_table(row["topic"])]
-    if benchmark in ("desk", "topics", "write", "python"):
+        return summary_table(rows) if view == "summary" else desk_table("desk.rate" if view else "desk", rows)
+    if benchmark in ("topics", "write", "python"):
         return placed_table(compared_rows(rows, COMPARED[view]) if view else rows, row_head(benchmark),
                             partial(row_lines, benchmark))
     return store_table(figures) if benchmark == "store" else row_table(benchmark, figures)
 
 
 def block(name: str, data: dict[str, Result], page: Path) -> str:
-    """A block's name is "setup", "summary", a benchmark, or BENCHMARK.VIEW."""
+    """A block's name is "setup", a benchmark, or BENCHMARK.VIEW."""
     benchmark, _, view = name.partition(".")
-    if data and name in ("setup", "summary"):
-        return str(origins.setup(data)) if name == "setup" else summary_table(data)
+    if data and name == "setup":
+        return str(origins.setup(data))
     if benchmark not in data:
         return NOT_MEASURED
     mark = origins.mark(data, benchmark)

@@ -24,6 +24,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(SCRIPT), "..", "bench", "report"))
 import bench_ports
 import bench_routes
+import desk
 import render
 import results
 
@@ -178,6 +179,18 @@ def check_topics():
         check(run("--only", "instructions", "--match", "plain-udp")["plain-udp"] > 100, "nothing counted")
 
 
+def check_feed():
+    """The feed's flood crosses every transport that can run here, and its bursts cross io_uring."""
+    if not os.path.exists(os.path.join(BUILD, "bench", "routes_desk_apus")):
+        return
+    with tempfile.TemporaryDirectory() as out:
+        done = subprocess.run([SCRIPT, "--only", "desk", "--match", "highest,io_uring", "--rounds", "1", "--time", "0.002",
+                               "--build", BUILD, "--out", out], capture_output=True, text=True, timeout=100, check=False)
+    check(done.returncode == 0 and desk.URING in done.stdout, done.stdout + done.stderr)
+    for transport in (*desk.usable_ports(BUILD), *desk.ROUTES):
+        check(f"| {transport}, {desk.FLOOD} | Apus |" in done.stdout, done.stdout)
+
+
 def check_record():
     """What --record stores can be rendered."""
     with tempfile.TemporaryDirectory() as out:
@@ -203,6 +216,7 @@ def main():
             sys.exit(77)
         check_topics()
         check_record()
+        check_feed()
         check(done.returncode <= 1, f"exit code {done.returncode}: {done.stderr[-500:]}")
         data = json.loads(done.stdout)
         # The moments of a quick run may pass without a result where much else runs. That is said, and no more is asked.

@@ -35,22 +35,29 @@ class Manual(unittest.TestCase):
         release = re.search(r"\bversion: '(\d+\.\d+\.)", manual.read(manual.ROOT / "meson.build"))[1]
         for name, benchmark in results.load(render.RESULTS).items():
             # The other figures may be older. They then show their own version.
-            self.assertTrue(benchmark["version"].startswith(release) or name not in origins.HEADLINE,
+            self.assertTrue(benchmark["version"].startswith(release) or name != origins.HEADLINE,
                             f"run scripts/bench --record {name}")
             self.assertEqual(benchmark["time"], 0.1, f"{name}: the manual describes the default of --time")
 
     def test_figures_from_elsewhere_say_so(self):
         for key in ("version", "machine"):
             data = results.load(render.RESULTS)
-            for name in ("ros", "topics"):
+            for name in ("ros", "topics", "write"):
                 data[name] |= {same: data["desk"][same] for same in ("version", "commit", "build", "machine")}
                 data[name][key] = "another one"
-            for name in ("setup", "summary", "ros", "topics.plain", "failover", "desk"):
+            for name in ("setup", "ros", "topics.plain", "write", "failover", "desk", "desk.summary"):
                 self.assertEqual("another one" in render.block(name, data, manual.README),
-                                 name not in ("failover", "desk"), name)
+                                 name not in ("failover", "desk", "desk.summary"), name)
+
+    def test_a_part_of_another_commit_says_so(self):
+        data = results.load(render.RESULTS)
+        data["write"] |= {key: data["desk"][key] for key in ("version", "build", "machine")} | {"commit": "c0ffee"}
+        self.assertTrue(render.block("write", data, manual.README).endswith(" *commit c0ffee*."))
+        self.assertIn(f"(commit {data['desk']['commit']})", render.block("setup", data, manual.README))
 
     def test_shows_every_benchmark(self):
-        shown = {found[2].partition(".")[0] for found in render.BLOCK.finditer(manual.read(render.PAGES[1]))}
+        shown = {found[2].partition(".")[0] for page in render.PAGES[1:]
+                 for found in render.BLOCK.finditer(manual.read(page))}
         self.assertEqual(shown, {"setup", *published.IN_MANUAL})
 
     def test_readme_has_no_other_figures(self):
@@ -76,17 +83,32 @@ class Tables(unittest.TestCase):
     def test_both_placements_are_shown(self):
         rows = (made_up(self.FEED, "Apus", near=self.delays(150), far=self.delays(400)),
                 made_up(self.FEED, "Aeron", near=self.delays(100), far=self.delays(500)))
-        summary, table = (rendered(name, "desk", *rows) for name in ("summary", "desk"))
-        self.assertIn("| shared memory, near | 150 ns, 900 ns | 100 ns, 900 ns |  | 1.5×, 1.0× |", summary)
-        self.assertIn("| shared memory, far | 400 ns, 900 ns | 500 ns, 900 ns |  | 0.80×, 1.0× |", summary)
+        summary, table = (rendered(name, "desk", *rows) for name in ("desk.summary", "desk"))
+        self.assertIn("| shared memory, near / far | 150 ns (900 ns) / 400 ns (900 ns) |", summary)
+        self.assertIn("| 100 ns (900 ns) / 500 ns (900 ns) |\n", summary)
         self.assertIn(f"| shared memory, far | {desk.LEADING} | Apus | 400 ns | 900 ns |", table)
         self.assertNotIn("never", summary + table)
 
     def test_a_placement_that_never_occurred_is_named(self):
-        for name in ("summary", "desk"):
-            text = rendered(name, "desk", made_up(self.FEED, "Apus", far=self.delays(400)))
-            self.assertIn("The cores were never near", text)
-            self.assertNotIn("never far", text)
+        row = made_up(self.FEED, "Apus", far=self.delays(400))
+        self.assertIn("The cores were never near", rendered("desk", "desk", row))
+        self.assertNotIn("never far", rendered("desk", "desk", row))
+        self.assertIn("| shared memory, far | 400 ns (900 ns) |", rendered("desk.summary", "desk", row))
+
+    def test_ports_lead_and_stay_apart(self):
+        rows = (made_up(self.FEED, "Apus", near=self.delays(150)),
+                made_up(f"memif, {desk.LEADING}", "bare frames", near=self.delays(200)),
+                made_up(f"memif, {desk.LEADING}", "Apus", near=self.delays(400)) | {"references": ["bare frames"]},
+                made_up(f"AF_XDP, {desk.FLOOD}", "Apus", far={"samples_per_second": [3e6]}))
+        summary, delays, rates = (rendered(name, "desk", *rows) for name in ("desk.summary", "desk", "desk.rate"))
+        self.assertEqual(summary.splitlines()[2:4], [
+            "| Delay, p50 (p99) | DPDK on memif, near | 400 ns (900 ns) | 200 ns (900 ns) |  |",
+            "|  | DPDK on AF_XDP | Not measured | Not measured |  |"])
+        self.assertIn("|  | DPDK on AF_XDP, far | 3.00 M/s | Not measured |  |", summary)
+        self.assertIn(f"| memif, near | {desk.LEADING} | bare frames | 200 ns | 900 ns |\n"
+                      "|  |  | Apus | 400 ns, 2.0× | 900 ns |\n| shared memory, near |", delays)
+        self.assertIn("| AF_XDP | Not measured |", delays)
+        self.assertIn("| AF_XDP, far | Apus | 3.00 M/s |\n| memif | Not measured |", rates)
 
     def test_a_row_shows_only_where_it_ran(self):
         text = rendered("desk", "desk", made_up(self.FEED, "Apus", near=self.delays(150), far=self.delays(400)),
