@@ -224,9 +224,9 @@ static void wake(struct apus_dpdk_pair *pair)
 		/* A1: seq_cst, after R1; pairs with the owner's store before it looks at the inbox. */
 		if (atomic_load(&q->armed) == 0 || atomic_exchange(&q->armed, 0) == 0)
 			continue;
+		/* A2: seq_cst, pairs with awake(). It comes first, because the write may give this core to the owner. */
+		atomic_fetch_add(&q->raised, 1);
 		(void)!APUS_UNCANCELLED(write(q->event_fd, &(uint64_t){1}, sizeof(uint64_t)));
-		/* Release: A2, pairs with the acquire of who reads event_fd: there is something to read. */
-		atomic_store_explicit(&q->raised, 1, memory_order_release);
 		apus_counter_add(&pair->counters.wakes, 1);
 	}
 }

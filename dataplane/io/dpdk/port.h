@@ -155,7 +155,7 @@ struct apus_dpdk_queue {
 	/* Sleeping; the owner's but for `armed`. The two are in set_fd, or -1. */
 	int event_fd, timer_fd;
 	_Atomic uint32_t armed;  /* A1: somebody sleeps, or is about to, until event_fd is raised */
-	_Atomic uint32_t raised; /* A2: event_fd was written to and not read since */
+	_Atomic uint32_t raised; /* A2: the writes to event_fd, done or begun, that have not been read */
 	struct apus_mono timer_due;
 	int64_t period_ns; /* that ends then */
 	bool is_patient;
