@@ -188,7 +188,7 @@ struct apus_ctl_config {
 	bool coalesce;        /**< writer: samples share datagrams under load */
 	int64_t wait_spin_ns;
 	bool worker_wakes;           /**< the worker thread wakes readers for a write */
-	bool batch_submessage;       /**< BATCH is sent and announced */
+	bool batch_submessage;       /**< BURST is sent and announced */
 	int64_t nack_delay_ns;       /**< accepted without effect */
 	int64_t nack_group_delay_ns; /**< the same, if longer, for readers sent to in a group */
 	uint32_t

@@ -62,7 +62,7 @@ static inline bool frame_next(uint8_t **at, const uint8_t *end, struct frame *f)
 static inline bool frame_is_data(const struct frame *f)
 {
 	return f->at[0] == APUS_WIRE_DATA || f->at[0] == APUS_WIRE_DATA_FRAG ||
-	       f->at[0] == APUS_WIRE_BATCH;
+	       f->at[0] == APUS_WIRE_BURST;
 }
 
 /** Reads the entity ids. False unless the submessage is one that an endpoint sends. */
@@ -82,7 +82,7 @@ static inline bool frame_address(struct frame *f)
 	case APUS_WIRE_PROGRESS:
 	case APUS_WIRE_PROBE: is_from_reader = f->at[1] & 2; break; /* a request, or an echo */
 	case APUS_WIRE_DATA:
-	case APUS_WIRE_BATCH:
+	case APUS_WIRE_BURST:
 	case APUS_WIRE_DATA_FRAG:
 	case APUS_WIRE_HEARTBEAT:
 	case APUS_WIRE_HEARTBEAT_FRAG:
@@ -100,11 +100,11 @@ static inline bool frame_has_payload(const struct frame *f)
 {
 	const uint8_t data_or_key = 0x0c;
 
-	return f->at[0] == APUS_WIRE_DATA_FRAG || f->at[0] == APUS_WIRE_BATCH ||
+	return f->at[0] == APUS_WIRE_DATA_FRAG || f->at[0] == APUS_WIRE_BURST ||
 	       (f->at[0] == APUS_WIRE_DATA && (f->at[1] & data_or_key));
 }
 
-/** Where the inline QoS of a DATA, BATCH or DATA_FRAG ends; 0 if it is malformed. Also finds the key hash. */
+/** Where the inline QoS of a DATA, BURST or DATA_FRAG ends; 0 if it is malformed. Also finds the key hash. */
 static inline uint32_t frame_payload_offset(const struct frame *f, uint32_t *hash_at_out)
 {
 	const bool little = f->at[1] & 1;

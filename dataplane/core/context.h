@@ -75,7 +75,7 @@ struct apus_dp_worker_config {
 	uint32_t pace_bytes;     /* of a large best-effort sample in each 2 ms; 0: automatic */
 	int64_t ack_delay_ns;    /* from a HEARTBEAT to its answer */
 	bool coalesces;          /* samples share datagrams under load; see pack.h */
-	bool batches;            /* its writers may send BATCH submessages */
+	bool batches;            /* its writers may send BURST submessages */
 	bool wakes_readers;      /* its thread takes that over from writes; see bells.h */
 	struct apus_dp_worker *backstop; /* the control thread's worker, or NULL */
 	int64_t nack_group_delay_ns; /* a multicast repair serves the standard requests of this time */
@@ -194,7 +194,7 @@ struct apus_dp_worker {
 	struct apus_dp_out out;
 	struct apus_dp_worker_counters counters;
 	struct apus_dp_heard heard;
-	int rx_burst; /* datagrams to take at once, by the size and work of the latest; 0: not known */
+	int rx_burst; /* datagrams to take at once, by the size and work of the latest */
 
 	/* A take has received for other readers: who visits those when a poll finds work must
 	 * hear. */

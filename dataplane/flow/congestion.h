@@ -64,7 +64,7 @@ struct apus_dp_congestion {
 	uint32_t base_transit_us;  /* the least transit time since the last drain */
 	int64_t rate, peak_rate; /* delivered in the last round, and at best since the last drain */
 	int64_t mean_rate;       /* smoothed */
-	double payload_share;    /* of those rates; a BATCH does not send the rest */
+	double payload_share;    /* of those rates; a BURST does not send the rest */
 	double loss;             /* smoothed, from 0 to 1 */
 
 	struct apus_mono held_since; /* all answers since then were held up on their way back */

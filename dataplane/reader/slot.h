@@ -14,7 +14,7 @@
 #define APUS_DATAPLANE_READER_SLOT_H
 
 #include "dataplane/reader/reader.h"
-#include "wire/rtps/batch.h"
+#include "wire/rtps/burst.h"
 
 #define APUS_DP_LOAN_OUT (APUS_DP_NONE - 1)
 

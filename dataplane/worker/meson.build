@@ -3,6 +3,7 @@ dataplane_sources += files(
   'ending.c',
   'exit.c',
   'fd.c',
+  'interpret.c',
   'plain.c',
   'poll.c',
   'replay.c',

@@ -125,7 +125,7 @@ static size_t fetch(struct apus_dp_worker *w, enum apus_dp_route route, size_t m
 	q->now = now;
 	q->wanted_route = route;
 	q->is_fetching = false;
-	n = apus_dp_queue_rx(q, w->rx_burst ? w->rx_burst : APUS_DP_RX_BURST, rx);
+	n = apus_dp_queue_rx(q, w->rx_burst, rx);
 	q->wanted_route = APUS_DP_ANY_ROUTE;
 	if (n > 0)
 		now = apus_dp_found_at(w, now);

@@ -53,7 +53,11 @@ bool apus_dp_replay_collect(struct apus_dp_worker *worker, struct apus_mono now)
 /** Gives the marked matches their submessages from the spool. */
 void apus_dp_replay_sift(struct apus_dp_worker *worker, struct apus_mono now);
 
-/* ---- poll.c ---- */
+/* ---- interpret.c ---- */
+
+/** Interprets and releases `n` received datagrams. `was_busy`: they are over half of those asked for. */
+void apus_dp_worker_interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *rx, int n,
+				    bool was_busy, struct apus_mono now);
 
 /** Returns the datagram to interpret in place of a received one, or NULL if there is none. */
 const struct apus_dp_rx *apus_dp_worker_unseal(struct apus_dp_worker *worker,

@@ -59,7 +59,7 @@ static void serve_batch(struct apus_dp_writer *w, struct apus_mono now)
 		w->worker->out.is_packing = w->worker->config.coalesces;
 		w->worker->out.is_urgent |= w->seq.handed == w->seq.last;
 	}
-	apus_dp_writer_transmit(w, slots, now);
+	apus_dp_writer_transmit(w, slots, UINT32_MAX, now);
 	for (uint32_t i = w->routes.network_count;
 	     w->readers.local_count && i < w->routes.destination_count; i++)
 		if (w->routes.destinations[i].kind == APUS_DP_TO_LOCAL)

@@ -177,6 +177,21 @@ void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_
 /** The longest such period for a writer. */
 int64_t apus_dp_writer_cursor_ns(const struct apus_dp_writer *w);
 
+/** How many runs the writer may put into one BURST for a reader. */
+static inline uint8_t apus_dp_writer_runs_for(const struct apus_dp_writer *w,
+					      const struct apus_dp_writer_state *s)
+{
+	const uint32_t features = s->match->peer.features;
+
+	if (!w->worker->config.batches || !(features & APUS_WIRE_FEATURE_BURSTS) ||
+	    s->match->inline_qos ||
+	    apus_dp_writer_own_form(w, s->match->form) & APUS_DP_FORMS_OF_SAMPLES)
+		return APUS_DP_NO_RUN;
+	return features & APUS_WIRE_FEATURE_SHARED_BURSTS && !w->worker->config.unseal
+		       ? APUS_DP_ANY_RUNS
+		       : APUS_DP_ONE_RUN;
+}
+
 /** The target of a message for one reader. */
 static inline struct apus_dp_writer_target
 apus_dp_writer_target_of(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
@@ -186,8 +201,7 @@ apus_dp_writer_target_of(const struct apus_dp_writer *w, const struct apus_dp_wr
 					      .reader = apus_guid_eid(&s->guid),
 					      .form = apus_dp_writer_own_form(w, s->match->form),
 					      .inline_qos = s->match->inline_qos,
-					      .takes_batches = s->match->peer.features &
-							       APUS_WIRE_FEATURE_BATCHES,
+					      .runs = apus_dp_writer_runs_for(w, s),
 					      .states = &s->idx,
 					      .state_count = s->match->filter_info};
 }

@@ -15,7 +15,7 @@ dataplane_sources += files(
   'routes.c',
   'send/acknack.c',
   'send/attach.c',
-  'send/batch.c',
+  'send/burst.c',
   'send/check.c',
   'send/data.c',
   'send/due.c',

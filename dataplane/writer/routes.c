@@ -169,7 +169,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	d->mixed_forms |= d->target.form ^ own.form;
 	d->target.form &= own.form;
 	d->target.inline_qos |= s->match->inline_qos;
-	d->target.takes_batches &= own.takes_batches;
+	d->target.runs = own.runs < d->target.runs ? own.runs : d->target.runs;
 	d->target.state_count |= s->match->filter_info; /* counted by group_by_destination() */
 	if (d->target.dest && !apus_prefix_equal(d->target.dest, &s->prefix))
 		d->target.dest = NULL;

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "tests/wire/rtps/parameters.h"
-#include "tests/wire/rtps/unbatch.h"
+#include "tests/wire/rtps/records.h"
 
 static const struct apus_prefix own = {{1}};
 
@@ -260,22 +260,31 @@ static void check_inline(const struct apus_wire_message *m, const struct apus_wi
 }
 
 /* Each record must stand for a valid DATA and GAP. */
-static void check_batch(const struct apus_wire_message *m, const struct apus_wire_batch *batch)
+static void check_run(const struct apus_wire_message *m, const struct apus_wire_run *run)
 {
-	struct apus_wire_record r = apus_wire_batch_begin(batch, m->receiver.timestamp);
+	if (run->head.qos.list)
+		check_inline(m, &run->head.qos, true);
+	for (uint32_t k = 0; k < run->count; k++) {
+		const struct apus_wire_sample *s = &run->samples[k];
+
+		require(s->seq >= (k ? s[-1].seq + 1 : run->next) && apus_wire_time_holds(s->timestamp));
+		require_inside(m, s->payload, s->payload_bytes);
+		again(m, &(struct apus_wire_submessage){APUS_WIRE_DATA, .data = record_data(run, k)});
+		if (s->skip)
+			again(m, &(struct apus_wire_submessage){APUS_WIRE_GAP, .gap = record_gap(run, k)});
+	}
+}
+
+static void check_burst(const struct apus_wire_message *m, const struct apus_wire_burst *burst)
+{
+	struct apus_wire_part part;
 	uint32_t count = 0;
 
-	check_inline(m, &batch->head.qos, true);
-	for (apus_seq before = r.seq; apus_wire_batch_next(&r); before = r.seq, count++) {
-		require(r.seq > before && apus_wire_time_holds(r.timestamp));
-		require_inside(m, r.payload, r.payload_bytes);
-		again(m, &(struct apus_wire_submessage){APUS_WIRE_DATA,
-							.data = apus_wire_batch_data(batch, r)});
-		if (r.skip)
-			again(m, &(struct apus_wire_submessage){
-					 APUS_WIRE_GAP, .gap = apus_wire_batch_gap(batch, r)});
-	}
-	require(count == batch->count);
+	for (bool has_part = apus_wire_part_first(burst, m->receiver.timestamp, &part); has_part;
+	     has_part = apus_wire_part_next(&part))
+		for (uint32_t i = 0; i < part.run_count; count += part.runs[i++].count)
+			check_run(m, &part.runs[i]);
+	require(count == burst->count);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count);
@@ -305,8 +314,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t count)
 		if (s.id == APUS_WIRE_DATA) {
 			require_inside(&m, s.data.payload, s.data.payload_bytes);
 			check_inline(&m, &s.data.qos, s.flags & 1);
-		} else if (s.id == APUS_WIRE_BATCH) {
-			check_batch(&m, &s.batch);
+		} else if (s.id == APUS_WIRE_BURST) {
+			check_burst(&m, &s.burst);
 		} else if (s.id == APUS_WIRE_DATA_FRAG) {
 			require_inside(&m, s.data_frag.payload, s.data_frag.payload_bytes);
 			check_inline(&m, &s.data_frag.qos, s.flags & 1);

@@ -22,7 +22,7 @@ fuzz_sources = {
   'ip': ['dataplane/io/ip/arp.c', 'dataplane/io/ip/config.c', 'dataplane/io/ip/control.c', 'dataplane/io/ip/engine.c', 'dataplane/io/ip/group.c', 'dataplane/io/ip/icmp.c', 'dataplane/io/ip/igmp.c',
          'dataplane/io/ip/input.c', 'dataplane/io/ip/input6.c', 'dataplane/io/ip/mld.c', 'dataplane/io/ip/nd.c', 'dataplane/io/ip/neighbour.c', 'dataplane/io/ip/output.c', 'dataplane/io/ip/reassembly.c',
          'dataplane/io/ip/sibling.c', 'dataplane/io/ip/state.c', 'dataplane/io/ip/sum.c'],
-  'message': ['wire/rtps/batch.c', 'wire/rtps/build.c', 'wire/rtps/parse.c'],
+  'message': ['wire/rtps/burst.c', 'wire/rtps/build.c', 'wire/rtps/parse.c'],
   'msg': ['ros/error.c', 'ros/identity.c', 'ros/interface.c', 'ros/literal.c', 'ros/msg.c', 'ros/schema.c', 'ros/types.c'],
   'types': ['base/fresh.c', 'control/types/assign.c', 'control/types/typebuild.c', 'control/types/types.c', 'control/types/typetext.c', 'wire/plist/plist.c',
             'wire/xtypes/typeid.c', 'wire/xtypes/typelookup.c', 'wire/xtypes/typeobject.c'],

@@ -181,7 +181,7 @@ def two_hosts(writer, reader):
 
 @each_pair("batches", [("apus", "apus"), ("apus", "cyclone")])
 def batches(writer, reader):
-    """A history travels in BATCH submessages only to Apus, and the dissector finds its samples."""
+    """A history travels in BURST submessages only to Apus, and the dissector finds its samples."""
     if Paths.shm or not capture.has_dissector():
         raise Skip("needs samples on the network, and a tshark that runs Lua scripts")
     with World() as world:

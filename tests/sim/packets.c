@@ -26,13 +26,15 @@ enum {
 	DATA = 21,
 	DATA_FRAG,
 	SEC_PREFIX = 0x31,
-	BATCH = 0xa0
+	BURST = 0xa1
 };
 
 struct submessage {
 	uint8_t id, flags;
 	const uint8_t *body;
 	size_t length;
+	/* Each run of a BURST counts as a submessage: its head, its records, and the end of those. */
+	size_t head, records, run_end;
 };
 
 /* Returns a little-endian field, or 0 beyond the end. */
@@ -50,58 +52,30 @@ static int64_t seq_at(const struct submessage *s, size_t at)
 	return (int64_t)((uint64_t)field(s, at, 4) << 32) + field(s, at + 4, 4);
 }
 
-static bool next_submessage(const struct packet *packet, struct submessage *s)
+/* Returns what follows the inline QoS at `at`, which ends with PID_SENTINEL. */
+static size_t skip_qos(const struct submessage *s, size_t at, bool has_more)
 {
-	const uint8_t *at = s->body ? s->body + s->length : packet->bytes + HEADER_BYTES;
-	const ptrdiff_t left = packet->bytes + packet->length - at - 4;
-
-	if (left < 0)
-		return false;
-	*s = (struct submessage){at[0], at[1], at + 4, (size_t)(at[2] | at[3] << 8)};
-	if (s->length == 0 && s->id != INFO_TS)
-		s->length = (size_t)left;
-	return check(CONTENT, s->length <= (size_t)left, NULL, "a submessage exceeds its datagram");
-}
-
-static bool has_data(const struct submessage *s)
-{
-	return s->id == DATA || s->id == DATA_FRAG || s->id == BATCH;
-}
-
-static bool is_request(const struct submessage *s)
-{
-	return s->id == ACKNACK || s->id == NACK_FRAG;
-}
-
-static const uint8_t *writer_id(const struct submessage *s)
-{
-	if (has_data(s))
-		return s->body + 8;
-	return is_request(s) || s->id == HEARTBEAT || s->id == GAP || s->id == HEARTBEAT_FRAG
-		       ? s->body + 4
-		       : NULL;
+	for (; has_more && at < s->length; at += 4 + (size_t)field(s, at + 2, 2))
+		has_more = field(s, at, 2) != 1;
+	return at;
 }
 
 static size_t payload_offset(const struct submessage *s)
 {
-	size_t at = 4 + (size_t)field(s, 2, 2);
-
-	for (bool has_more = s->flags & 2; has_more && at < s->length;
-	     at += 4 + (size_t)field(s, at + 2, 2))
-		has_more = field(s, at, 2) != 1; /* PID_SENTINEL ends the inline QoS */
-	return at;
+	return skip_qos(s, 4 + (size_t)field(s, 2, 2), s->flags & 2);
 }
 
-/* Returns the bytes of the samples in a BATCH. Prints the DATAs and GAPs that it stands for, if asked. */
-static int64_t read_batch(const struct submessage *s, bool prints)
+/* Returns the bytes of the samples in a run. Prints the DATAs and GAPs that it stands for, if asked. */
+static int64_t read_run(const struct submessage *s, bool prints, size_t *end_out)
 {
-	int64_t seq = seq_at(s, 12), sum = 0;
-	size_t at = payload_offset(s) + 4;
+	int64_t seq = s->head ? field(s, s->head + 2, 2) << 32 | field(s, s->head + 12, 4) : seq_at(s, 12);
+	size_t at = s->records;
+	int64_t sum = 0;
 
-	for (; at < s->length; seq++) {
+	for (; field(s, at, 2) % 1024; seq++) {
 		const int64_t word = field(s, at, 2), bytes = word % 1024 * 4;
 		const bool is_long_skip = word >> 12 == 15,
-			   is_long_step = field(s, at + 2, 2) == 65535;
+			   is_long_step = field(s, at + 2, 2) == 0x8000;
 		const int64_t skipped = is_long_skip ? field(s, at + 4, 4) : word >> 12;
 
 		if (prints && (word >> 10 & 3))
@@ -112,15 +86,56 @@ static int64_t read_batch(const struct submessage *s, bool prints)
 		sum += bytes;
 		at += (size_t)bytes + 4 * ((size_t)1 + is_long_skip + is_long_step);
 	}
-	check(CONTENT, at == s->length, NULL, "a sample exceeds its BATCH");
+	check(CONTENT, sum && at <= s->length, NULL, "a run is empty, or exceeds its BURST");
+	*end_out = at;
 	return sum;
+}
+
+static bool next_submessage(const struct packet *packet, struct submessage *s)
+{
+	const uint8_t *at = s->body ? s->body + s->length : packet->bytes + HEADER_BYTES;
+	const ptrdiff_t left = packet->bytes + packet->length - at - 4;
+
+	if (s->id == BURST && s->run_end < s->length) {
+		s->head = s->run_end;
+		s->records = skip_qos(s, s->head + 16, field(s, s->head, 2));
+		return read_run(s, false, &s->run_end);
+	}
+	if (left < 0)
+		return false;
+	*s = (struct submessage){at[0], at[1], at + 4, (size_t)(at[2] | at[3] << 8)};
+	if (s->length == 0 && s->id != INFO_TS)
+		s->length = (size_t)left;
+	if (!check(CONTENT, s->length <= (size_t)left, NULL, "a submessage exceeds its datagram"))
+		return false;
+	s->records = s->id == BURST ? payload_offset(s) + 4 : 0;
+	return s->id != BURST || read_run(s, false, &s->run_end);
+}
+
+static bool has_data(const struct submessage *s)
+{
+	return s->id == DATA || s->id == DATA_FRAG || s->id == BURST;
+}
+
+static bool is_request(const struct submessage *s)
+{
+	return s->id == ACKNACK || s->id == NACK_FRAG;
+}
+
+static const uint8_t *writer_id(const struct submessage *s)
+{
+	if (has_data(s))
+		return s->body + s->head + 8;
+	return is_request(s) || s->id == HEARTBEAT || s->id == GAP || s->id == HEARTBEAT_FRAG
+		       ? s->body + 4
+		       : NULL;
 }
 
 static int64_t payload_bytes(const struct submessage *s)
 {
 	if (s->id == DATA && !(s->flags & 4)) /* only a key */
 		return 0;
-	return s->id == BATCH ? read_batch(s, false)
+	return s->id == BURST ? read_run(s, false, &(size_t){0})
 			      : (int64_t)s->length - (int64_t)payload_offset(s);
 }
 
@@ -212,7 +227,7 @@ static void print_submessage(const struct submessage *s)
 	case INFO_DST: break;
 	case SEC_PREFIX: printf(" KEYS"); break;
 	case DATA: printf(" D%jd", seq_at(s, 12)); break;
-	case BATCH: read_batch(s, true); break;
+	case BURST: read_run(s, true, &(size_t){0}); break;
 	case DATA_FRAG: printf(" D%jd.%jd", seq_at(s, 12), field(s, 20, 4)); break;
 	case HEARTBEAT:
 		printf(" HB%jd-%jd%s", seq_at(s, 8), seq_at(s, 16), s->flags & 2 ? "" : "?");

@@ -4,7 +4,7 @@
 --
 --     tshark -X lua_script:apus.lua -r FILE -O apus
 --
--- wire/rtps/message.h and wire/rtps/batch.h define the submessages. Apus writes them little-endian.
+-- wire/rtps/message.h and wire/rtps/burst.h define the submessages. Apus writes them little-endian.
 
 local apus = Proto("apus", "Apus RTPS extensions")
 local udp_payload = Field.new("udp.payload")
@@ -15,7 +15,7 @@ apus.experts = {malformed}
 local RTPS, VENDOR, HEADER_BYTES = 0x52545053, 0x01ee, 20
 local PAD, INFO_TS, INFO_SRC = 0x01, 0x09, 0x0c
 local PID_SENTINEL, PID_ORIGINAL_WRITER = 0x0001, 0x0061
-local BATCH_MARKER, LONG_SKIP, LONG_STEP = 0xa080, 15, 0xffff
+local BURST_MARKER, LONG_SKIP, LONG_STEP, HEAD_HAS_QOS = 0xa180, 15, -0x8000, 0x400
 
 local fields = {}
 
@@ -88,14 +88,14 @@ local stamp = int64("checkpoint.stamp", "Writer's clock")
 local sent_bytes = int64("checkpoint.bytes", "Bytes sent")
 local sent_samples = uint32("checkpoint.samples", "Samples sent")
 
--- BATCH ------------------------------------------------------------------------------------------
+-- BURST ------------------------------------------------------------------------------------------
 
-local batch = {
-    count = field("uint32", "batch.count", "Samples"),
-    parameter = field("uint16", "batch.parameter", "Inline QoS", base.HEX,
+local burst = {
+    count = field("uint32", "burst.count", "Samples"),
+    parameter = field("uint16", "burst.parameter", "Inline QoS", base.HEX,
         {[0x0055] = "content filter info", [0x0056] = "coherent set", [0x0061] = "original writer info"}),
-    value = field("bytes", "batch.value", "Value"),
-    protected = field("bytes", "batch.protected", "Protected payload"),
+    value = field("bytes", "burst.value", "Value"),
+    protected = field("bytes", "burst.protected", "Protected payload"),
     seq = field("int64", "sample.seq", "Sample"),
     original = field("int64", "sample.original_seq", "Original sequence number"),
     time = field("absolute_time", "sample.time", "Source timestamp", base.UTC),
@@ -113,10 +113,10 @@ local function inline_qos(cursor, tree)
         if id:le_uint() == PID_SENTINEL then
             return original
         end
-        local item = tree:add_le(batch.parameter, id)
+        local item = tree:add_le(burst.parameter, id)
         if bytes > 0 then
             local value = take(cursor, bytes)
-            item:add(batch.value, value)
+            item:add(burst.value, value)
             original = id:le_uint() == PID_ORIGINAL_WRITER and wide(value(16, 8)) or original
         end
     end
@@ -125,7 +125,7 @@ end
 -- Reads one record. `last` describes the sample before, and then this one.
 local function record(cursor, tree, last)
     local head = take(cursor, 4)
-    local bits, step = head(0, 2):le_uint(), head(2, 2):le_uint()
+    local bits, step = head(0, 2):le_uint(), head(2, 2):le_int()
     local words, reason, skipped = bits % 1024, math.floor(bits / 1024) % 4, math.floor(bits / 4096)
 
     skipped = skipped == LONG_SKIP and take(cursor, 4):le_uint() or skipped
@@ -134,15 +134,26 @@ local function record(cursor, tree, last)
         error("a sample is empty", 0)
     end
     last.seq, last.ns = last.seq + skipped + 1, last.ns + step
-    local item = tree:add(batch.seq, head, last.seq)
+    local item = tree:add(burst.seq, head, last.seq)
     if reason > 0 then
-        item:add(batch.gap, head, skipped):add(batch.reason, head, reason)
+        item:add(burst.gap, head, skipped):add(burst.reason, head, reason)
     end
     if last.to_original then
-        item:add(batch.original, head, last.seq + last.to_original)
+        item:add(burst.original, head, last.seq + last.to_original)
     end
-    item:add(batch.time, head, NSTime.new(last.seconds + math.floor(last.ns / 1e9), last.ns % 1000000000))
-    item:add(batch.payload, take(cursor, 4 * words))
+    item:add(burst.time, head, NSTime.new(last.seconds + math.floor(last.ns / 1e9), last.ns % 1000000000))
+    item:add(burst.payload, take(cursor, 4 * words))
+end
+
+-- Reads the head of a further run.
+local function run_head(cursor, tree, last)
+    local word = take(cursor, 4)
+
+    run({reader, writer}, cursor, tree)
+    local first = Int64(take(cursor, 4):le_uint(), word(2, 2):le_uint())
+    local original = word(0, 2):le_uint() == HEAD_HAS_QOS and inline_qos(cursor, tree)
+
+    last.seq, last.to_original = first - 1, original and original - first
 end
 
 local function samples(cursor, tree)
@@ -150,20 +161,23 @@ local function samples(cursor, tree)
     run({reader, writer}, cursor, tree)
     local first = wide(take(cursor, 8))
     local original = cursor.flags:bitfield(6) == 1 and inline_qos(cursor, tree)
-    local time = cursor.timestamp or error("no INFO_TS precedes the BATCH", 0)
+    local time = cursor.timestamp or error("no INFO_TS precedes the BURST", 0)
     local last = {seq = first - 1, to_original = original and original - first,
                   seconds = time(0, 4):le_uint(), ns = math.floor(time(4, 4):le_uint() / 2 ^ 32 * 1e9 + 0.5)}
     local count = 0
 
-    if take(cursor, 4):le_uint() ~= BATCH_MARKER then
-        tree:add(batch.protected, cursor.data(cursor.at - 4, cursor.stop - cursor.at + 4))
+    if take(cursor, 4):le_uint() ~= BURST_MARKER then
+        tree:add(burst.protected, cursor.data(cursor.at - 4, cursor.stop - cursor.at + 4))
         return
     end
     repeat
+        if count > 0 and cursor.data(cursor.at, 2):le_uint() % 1024 == 0 then
+            run_head(cursor, tree, last)
+        end
         record(cursor, tree, last)
         count = count + 1
     until cursor.at == cursor.stop
-    tree:add(batch.count, count):set_generated()
+    tree:add(burst.count, count):set_generated()
 end
 
 -- Messages ---------------------------------------------------------------------------------------
@@ -186,7 +200,7 @@ local submessages = {
         uint32("copy.flow", "Flow"), uint32("copy.number", "Datagram number")},
     [0x95] = {name = "PROGRESS", flag("progress.request", "Request"), reader, writer,
         int64("progress.seq", "Sequence number"), int64("progress.group_seq", "Group sequence number")},
-    [0xa0] = {name = "BATCH", samples},
+    [0xa1] = {name = "BURST", samples},
 }
 
 local kind = field("string", "submessage", "Submessage")

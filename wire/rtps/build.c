@@ -258,6 +258,14 @@ static APUS_ALWAYS_INLINE void put_inline(uint8_t *p, const struct apus_wire_inl
 	put_parameter(p, PID_SENTINEL, 0);
 }
 
+bool apus_wire_inline_list(uint8_t *out, const struct apus_wire_inline_out *q)
+{
+	if (!inline_valid(q))
+		return false;
+	put_inline(out, q);
+	return true;
+}
+
 /* What of a payload goes into the buffer, and what the caller gathers. */
 struct payload_room {
 	size_t internal_bytes;

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 wire_sources += files(
-  'batch.c',
+  'burst.c',
   'build.c',
   'parse.c',
 )

@@ -48,7 +48,7 @@ enum apus_wire_id {
 	APUS_WIRE_PROBE = 0x93,  /**< Apus only */
 	APUS_WIRE_COPY = 0x94,   /**< Apus only: the first submessage, if any */
 	APUS_WIRE_PROGRESS = 0x95, /**< Apus only */
-	APUS_WIRE_BATCH = 0xa0,    /**< Apus only; see batch.h */
+	APUS_WIRE_BURST = 0xa1,    /**< Apus only; see burst.h */
 };
 
 #define APUS_WIRE_HEADER_BYTES    20
@@ -192,8 +192,8 @@ struct apus_wire_data {
 	struct apus_wire_inline_qos qos;
 };
 
-/** BATCH: the payload of `head` holds `count` samples, at least one. batch.h iterates over them. */
-struct apus_wire_batch {
+/** BURST: the payload of `head` holds `count` samples, at least one. burst.h decodes them. */
+struct apus_wire_burst {
 	struct apus_wire_data head;
 	uint32_t count;
 };
@@ -350,7 +350,7 @@ struct apus_wire_submessage {
 	uint32_t bytes;  /**< behind the submessage header */
 	union {
 		struct apus_wire_data data;
-		struct apus_wire_batch batch;
+		struct apus_wire_burst burst;
 		struct apus_wire_data_frag data_frag;
 		struct apus_wire_heartbeat heartbeat;
 		struct apus_wire_heartbeat_frag heartbeat_frag;
@@ -539,6 +539,9 @@ static inline size_t apus_wire_identity_bytes(const struct apus_wire_inline_out 
 		return 0;
 	return apus_wire_is_original(q->related_seq) ? APUS_WIRE_ORIGINAL_BYTES : 2 * (4 + 24);
 }
+
+/** Writes inline QoS whose size is not 0. Returns false, and writes nothing, if it is not valid. */
+bool apus_wire_inline_list(uint8_t *out, const struct apus_wire_inline_out *q);
 
 /** The size of inline QoS with its sentinel; 0 if there is no list. `q` may be NULL. */
 static APUS_ALWAYS_INLINE size_t apus_wire_inline_bytes(const struct apus_wire_inline_out *q)

@@ -8,7 +8,7 @@
 
 #include "base/atomics.h"
 #include "wire/bytes.h"
-#include "wire/rtps/batch.h"
+#include "wire/rtps/burst.h"
 
 #define APUS_WIRE_FLAG_LITTLE     0x01u
 #define APUS_WIRE_FLAG_DATA_Q     0x02u
@@ -97,25 +97,25 @@ apus_wire_parse_info_dst(const uint8_t *body, uint32_t bytes, struct apus_wire_r
 }
 
 static APUS_ALWAYS_INLINE enum apus_wire_verdict
-apus_wire_parse_batch(const struct apus_wire_message *m, uint8_t flags, const uint8_t *body,
-		      uint32_t bytes, struct apus_wire_batch *batch,
-		      struct apus_wire_records *records_out)
+apus_wire_parse_burst(const struct apus_wire_message *m, uint8_t flags, const uint8_t *body,
+		      uint32_t bytes, struct apus_wire_burst *burst,
+		      struct apus_wire_part *part_out)
 {
 	enum apus_wire_verdict verdict;
 
 	if (m->receiver.vendor != APUS_WIRE_VENDOR || !(flags & APUS_WIRE_FLAG_LITTLE))
 		return APUS_WIRE_SKIP;
-	verdict = apus_wire_parse_data(m, flags, body, bytes, &batch->head);
+	verdict = apus_wire_parse_data(m, flags, body, bytes, &burst->head);
 	if (verdict == APUS_WIRE_ACCEPT &&
-	    !apus_wire_batch_check(batch, m->receiver.timestamp, records_out))
+	    !apus_wire_burst_check(burst, m->receiver.timestamp, part_out))
 		return APUS_WIRE_MALFORMED;
 	return verdict;
 }
 
-/** As apus_wire_next(). `records_out` gets the first records of a BATCH. */
+/** As apus_wire_next(). `part_out` gets the first part of a BURST. */
 static APUS_ALWAYS_INLINE enum apus_wire_verdict
 apus_wire_next_inline(struct apus_wire_message *m, struct apus_wire_submessage *out,
-		      struct apus_wire_records *records_out)
+		      struct apus_wire_part *part_out)
 {
 	const uint32_t offset = m->offset;
 	const uint8_t *head = m->bytes + offset, *body;
@@ -150,8 +150,8 @@ apus_wire_next_inline(struct apus_wire_message *m, struct apus_wire_submessage *
 		verdict = apus_wire_parse_info_ts(flags, body, bytes, &m->receiver);
 	else if (id == APUS_WIRE_INFO_DST)
 		verdict = apus_wire_parse_info_dst(body, bytes, &m->receiver);
-	else if (id == APUS_WIRE_BATCH)
-		verdict = apus_wire_parse_batch(m, flags, body, bytes, &out->batch, records_out);
+	else if (id == APUS_WIRE_BURST)
+		verdict = apus_wire_parse_burst(m, flags, body, bytes, &out->burst, part_out);
 	else
 		verdict = apus_wire_parse_other(m, body, out);
 	/* The length of an ACKNACK now includes a REPORT behind it. */

@@ -616,9 +616,9 @@ enum apus_wire_verdict apus_wire_parse_other(struct apus_wire_message *m, const 
 
 enum apus_wire_verdict apus_wire_next(struct apus_wire_message *m, struct apus_wire_submessage *out)
 {
-	struct apus_wire_records records;
+	struct apus_wire_part part;
 
-	return apus_wire_next_inline(m, out, &records);
+	return apus_wire_next_inline(m, out, &part);
 }
 
 bool apus_wire_frag_is_continued(const struct apus_wire_message *m,

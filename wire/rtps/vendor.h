@@ -19,21 +19,22 @@
 #define APUS_WIRE_PRODUCT(major, minor, patch) \
 	((uint32_t)(major) << 16 | (uint32_t)(minor) << 8 | (uint32_t)(patch))
 
-/** Protocol extensions that an Apus participant announces in SPDP. A bit is never reused. */
+/** Protocol extensions that an Apus participant announces in SPDP. A bit is never reused: 7 is taken. */
 enum apus_wire_feature {
 	/** Nine bits for the extensions that every participant has. Apus 0.7 tests each of them: PINGs and REPORTs,
 	 *  also of best-effort readers; PROBEs with group modes; PROGRESS; NAT; watch lists; questions and their ranges. */
 	APUS_WIRE_FEATURES_BASIC = 0x121571,
-	/** Its readers of user topics take BATCH submessages. */
-	APUS_WIRE_FEATURE_BATCHES = 1 << 7,
 	/** Its readers can map and unmap a shared-memory log on huge pages. */
 	APUS_WIRE_FEATURE_HUGE_LOGS = 1 << 24,
+	/** Its readers of user topics take BURST submessages. */
+	APUS_WIRE_FEATURE_BURSTS = 1 << 26,
+	/** They take those with several runs too. */
+	APUS_WIRE_FEATURE_SHARED_BURSTS = 1 << 27,
 };
 
 /** The features of this release. */
-#define APUS_WIRE_FEATURES                                                \
-	((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_BATCHES | \
-	 APUS_WIRE_FEATURE_HUGE_LOGS)
+#define APUS_WIRE_FEATURES \
+	((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_HUGE_LOGS | APUS_WIRE_FEATURE_BURSTS | APUS_WIRE_FEATURE_SHARED_BURSTS)
 
 /** True for Apus 0.7 or later. Any other peer is offered no extension. A client of a Discovery Server
  *  announces no version. */

@@ -136,7 +136,9 @@ void apus_ctl_domain_make_self(struct apus_participant *p)
 	r->product = APUS_WIRE_PRODUCT(APUS_VERSION_MAJOR, APUS_VERSION_MINOR, APUS_VERSION_PATCH);
 	r->features = APUS_WIRE_FEATURES;
 	if (!p->config.batch_submessage)
-		r->features &= ~(uint32_t)APUS_WIRE_FEATURE_BATCHES;
+		r->features &= ~(uint32_t)APUS_WIRE_FEATURE_BURSTS;
+	if (!(r->features & APUS_WIRE_FEATURE_BURSTS) || p->security)
+		r->features &= ~(uint32_t)APUS_WIRE_FEATURE_SHARED_BURSTS;
 	r->has_domain = true;
 	r->domain = p->config.domain;
 	r->builtin_endpoints = APUS_WIRE_BUILTIN_ALL | (p->security ? APUS_SEC_BUILTINS : 0);

@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "control/participant/core/participant.h"
-#include "wire/rtps/batch.h"
+#include "wire/rtps/burst.h"
 
 #include <apus/observe.h>
 
@@ -75,6 +75,18 @@ static bool ends_sample(const struct apus_wire_data_frag *f)
 	return (uint64_t)(f->first - 1 + f->count) * f->fragment_bytes >= f->sample_bytes;
 }
 
+static void announce_burst(const struct times *t, const struct apus_wire_message *m,
+			   const struct apus_wire_burst *burst, struct apus_wall time)
+{
+	struct apus_wire_part part;
+
+	for (bool has_part = apus_wire_part_first(burst, m->receiver.timestamp, &part); has_part;
+	     has_part = apus_wire_part_next(&part))
+		for (const struct apus_wire_run *r = part.runs; r < part.runs + part.run_count; r++)
+			for (uint32_t k = 0; k < r->count; k++)
+				announce(t, m, r->head.writer, r->samples[k].seq, time);
+}
+
 static void announce_datagram(const struct times *t, size_t bytes, struct apus_wall time)
 {
 	struct apus_wire_message m;
@@ -89,10 +101,8 @@ static void announce_datagram(const struct times *t, size_t bytes, struct apus_w
 			announce(t, &m, s.data.writer, s.data.seq, time);
 		else if (s.id == APUS_WIRE_DATA_FRAG && ends_sample(&s.data_frag))
 			announce(t, &m, s.data_frag.writer, s.data_frag.seq, time);
-		else if (s.id == APUS_WIRE_BATCH)
-			for (struct apus_wire_record r = apus_wire_batch_begin(&s.batch, time);
-			     apus_wire_batch_next(&r);)
-				announce(t, &m, s.batch.head.writer, r.seq, time);
+		else if (s.id == APUS_WIRE_BURST)
+			announce_burst(t, &m, &s.burst, time);
 	}
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* DATA, BATCH, HEARTBEAT and GAP of a matched writer: the window puts its samples in order. */
+/* DATA, BURST, HEARTBEAT and GAP of a matched writer: the window puts its samples in order. */
+#include "dataplane/reader/lookup.h"
 #include "dataplane/reader/run.h"
 #include "wire/rtps/quirks.h"
 
@@ -201,7 +202,7 @@ static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_s
 	apus_dp_reader_keep_asking(s, now);
 }
 
-/* Describes what the samples of a DATA or BATCH share. `run` may then point to `marks`. */
+/* Describes what the samples of a DATA or a run share. `run` may then point to `marks`. */
 static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
 					const struct apus_wire_data *data,
 					const struct apus_dp_origin *origin,
@@ -249,7 +250,7 @@ void apus_dp_reader_describe_frag(const struct apus_dp_reader_state *s,
 	apus_dp_held_set(out, &a);
 }
 
-/* Counts the samples of a DATA or BATCH. Returns false if the match has another route. */
+/* Counts the samples of a DATA or a run. Returns false if the match has another route. */
 static inline bool count_samples(struct apus_dp_reader_state *s, const struct apus_wire_data *head,
 				 uint32_t count, uint32_t payload_bytes)
 {
@@ -262,7 +263,7 @@ static inline bool count_samples(struct apus_dp_reader_state *s, const struct ap
 	return true;
 }
 
-/* As arrive(), for a run from the DATA or BATCH `head`. */
+/* As arrive(), for a run that `head` describes. */
 static APUS_ALWAYS_INLINE uint32_t take_run(struct apus_dp_reader_state *s,
 					    const struct apus_wire_data *head,
 					    struct apus_dp_sample_run *run,
@@ -414,7 +415,7 @@ void apus_dp_reader_gap(struct apus_dp_reader_state *state, const struct apus_wi
 	apus_dp_reader_keep_asking(state, now);
 }
 
-/* ---- BATCH ---------------------------------------------------------------------------------- */
+/* ---- BURST ---------------------------------------------------------------------------------- */
 
 /* True if admission reads or moves the window, which therefore has to follow each sample. */
 static inline bool admits_singly(const struct apus_dp_reader_state *s)
@@ -428,8 +429,7 @@ static inline bool admits_singly(const struct apus_dp_reader_state *s)
 /* How many samples from an index on form a run. A run ends in front of a number that the window knows
  * already or that a tally or a report waits for, and at skipped numbers unless they were filtered. */
 static inline uint32_t run_length(const struct apus_dp_reader_state *s,
-				  const struct apus_wire_data *head,
-				  const struct apus_wire_records *records, uint32_t from)
+				  const struct apus_wire_run *records, uint32_t from)
 {
 	const struct apus_wire_sample *samples = records->samples;
 	const apus_seq first = samples[from].seq, watched = s->net.reports.reordering.watched.seq;
@@ -443,9 +443,9 @@ static inline uint32_t run_length(const struct apus_dp_reader_state *s,
 		end = apus_seq_min(end, s->net.tallies.next.end);
 	if (APUS_UNLIKELY(watched > first))
 		end = apus_seq_min(end, watched);
-	if (records->skips && (head->reader.value || !ignores_shared_gap(s, first + 1, true)))
+	if (records->skips && (records->head.reader.value || !ignores_shared_gap(s, first + 1, true)))
 		crossed = 1u << APUS_WIRE_SKIP_FILTERED;
-	if (APUS_LIKELY(records->rest.seq < end && !(records->skips & ~crossed)))
+	if (APUS_LIKELY(samples[records->count - 1].seq < end && !(records->skips & ~crossed)))
 		return records->count - from;
 	while (k < records->count && samples[k].seq < end &&
 	       (samples[k].seq == samples[k - 1].seq + 1 || crossed >> samples[k].skip & 1))
@@ -470,31 +470,24 @@ static APUS_NOINLINE void take_skip(struct apus_dp_reader_state *s,
 	apus_dp_reader_gap(s, &gap, now);
 }
 
-void apus_dp_reader_batch(struct apus_dp_reader_state *state, const struct apus_wire_data *head,
-			  const struct apus_wire_records *records,
-			  const struct apus_dp_origin *origin, struct apus_mono now)
+void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wire_run *records,
+			const struct apus_dp_lookup *lookups, const struct apus_dp_origin *origin,
+			struct apus_mono now)
 {
-	struct apus_wire_records more;
+	const struct apus_wire_data *head = &records->head;
 	struct apus_dp_sample_run run;
 	struct apus_dp_marks marks;
-	apus_seq next = head->seq;
 
+	if (!count_samples(state, head, records->count, records->payload_bytes))
+		return;
 	describe(state, head, origin, &marks, &run);
-	for (;; records = &more) {
-		const bool is_wanted =
-			count_samples(state, head, records->count, records->payload_bytes);
-
-		for (uint32_t k = 0; is_wanted && k < records->count;
-		     next = records->samples[k - 1].seq + 1) {
-			run.samples = &records->samples[k];
-			if (APUS_UNLIKELY(run.samples->skip))
-				take_skip(state, head, next, run.samples, now);
-			run.count = run_length(state, head, records, k);
-			k += take_run(state, head, &run, origin, now);
-		}
-		if (APUS_LIKELY(records->count < APUS_WIRE_RUN_MAX))
-			return;
-		more.rest = records->rest;
-		apus_wire_batch_read(&more);
+	for (uint32_t k = 0; k < records->count;) {
+		run.samples = &records->samples[k];
+		run.lookups = lookups ? &lookups[k] : NULL;
+		if (APUS_UNLIKELY(run.samples->skip))
+			take_skip(state, head, k ? run.samples[-1].seq + 1 : records->next,
+				  run.samples, now);
+		run.count = k + 1 < records->count ? run_length(state, records, k) : 1;
+		k += take_run(state, head, &run, origin, now);
 	}
 }

@@ -42,8 +42,8 @@ static void add_gap(struct apus_dp_repair *a, apus_seq end)
 	a->has_sent = true;
 }
 
-/* Tries to put a sample into a BATCH, together with the GAP in front of it. Returns its bytes, or 0. */
-static uint32_t put_batched(struct apus_dp_repair *a, uint32_t slot, apus_seq seq,
+/* Tries to put a sample into a BURST, together with the GAP in front of it. Returns its bytes, or 0. */
+static uint32_t put_record(struct apus_dp_repair *a, uint32_t slot, apus_seq seq,
 			    const struct apus_dp_writer_target *target)
 {
 	struct apus_dp_span span = {&slot, seq, seq + 1, 1};
@@ -51,14 +51,14 @@ static uint32_t put_batched(struct apus_dp_repair *a, uint32_t slot, apus_seq se
 
 	if (a->gap.end == seq && target != &a->d->target) {
 		one.skip = (int)apus_dp_writer_skip_for(a->w, a->s, a->gap);
-		if (apus_dp_writer_put_batch(a->w, target, &span, &one)) {
+		if (apus_dp_writer_put_burst(a->w, target, &span, &one)) {
 			a->gap = (struct apus_dp_gap_run){0};
 			return one.bytes;
 		}
 	}
 	flush_gap(a);
 	one.covered = seq - 1;
-	(void)apus_dp_writer_put_batch(a->w, target, &span, &one);
+	(void)apus_dp_writer_put_burst(a->w, target, &span, &one);
 	return one.bytes;
 }
 
@@ -73,8 +73,8 @@ static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_posi
 	/* The others must not get a repeat (a_value_that_is_repeated_for_one_reader_is_not_multicast). */
 	to_group &= slot == NONE || !a->w->cache.entries[slot].is_repeat;
 	target = to_group ? &a->d->target : &own;
-	if (apus_dp_writer_batches(a->w, target) &&
-	    (bytes = put_batched(a, slot, at->seq, target))) {
+	if (target->runs &&
+	    (bytes = put_record(a, slot, at->seq, target))) {
 		*at = (struct apus_dp_position){at->seq + 1, 0};
 	} else {
 		flush_gap(a);

@@ -142,12 +142,12 @@ static inline apus_seq apus_dp_span_next(const struct apus_dp_span *span)
 	return span->wanted ? span->first + __builtin_ctzll(span->wanted) : span->end;
 }
 
-/* batch.c */
+/* burst.c */
 
 /** In place of an enum apus_wire_skip: no record can stand for the GAPs, which differ between the readers. */
 #define APUS_DP_NO_SKIP (-1)
 
-/** What apus_dp_writer_put_batch() may put, and what it has put. */
+/** What apus_dp_writer_put_burst() may put, and what it has put. */
 struct apus_dp_portion {
 	apus_seq covered; /* the receiver needs no GAP up to here; moves to the last sample */
 	int skip; /* what a record says of the numbers behind `covered` that are not wanted */
@@ -155,17 +155,10 @@ struct apus_dp_portion {
 	uint32_t bytes, samples;               /* out: what they take of a window */
 };
 
-/** Puts the next wanted samples of a span into BATCH submessages, and clears their bits. It stops at a change
+/** Puts the next wanted samples of a span into BURST submessages, and clears their bits. It stops at a change
  *  that needs a submessage of its own, or a GAP in front. Returns true if it has put any. */
-bool apus_dp_writer_put_batch(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+bool apus_dp_writer_put_burst(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
 			      struct apus_dp_span *span, struct apus_dp_portion *portion);
-
-static inline bool apus_dp_writer_batches(const struct apus_dp_writer *w,
-					  const struct apus_dp_writer_target *target)
-{
-	return target->takes_batches && w->worker->config.batches && !target->inline_qos &&
-	       !(target->form & APUS_DP_FORMS_OF_SAMPLES);
-}
 
 /* data.c */
 
@@ -189,7 +182,7 @@ enum apus_dp_gap_kind apus_dp_writer_gap_kind(const struct apus_dp_writer *w,
 /** Puts a GAP for one reader, unless the run is empty. */
 void apus_dp_writer_gap(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			const struct apus_dp_addr *to, struct apus_dp_gap_run run);
-/** What the record of a BATCH says in place of that GAP. */
+/** What the record of a BURST says in place of that GAP. */
 enum apus_wire_skip apus_dp_writer_skip_for(const struct apus_dp_writer *w,
 					    const struct apus_dp_writer_state *s,
 					    struct apus_dp_gap_run run);
@@ -256,9 +249,15 @@ apus_dp_timer_fn apus_dp_writer_gap_fn;
 
 /* send.c */
 
-/** Offers a destination the batch that ends at `sent`. */
+/** Offers a destination the batch that ends at `sent`, and takes at most `bytes` of a window. That may leave a `rest`. */
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d,
-			 struct apus_dp_span *span, struct apus_mono now);
+			 struct apus_dp_span *span, uint32_t bytes, struct apus_mono now);
+/** Does the rest APUS_DP_MAY_ASK, whose HEARTBEAT leaves with the samples. */
+void apus_dp_subflow_follow_up(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			       struct apus_mono now);
+/** Does any rest. */
+void apus_dp_subflow_end_send(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			      struct apus_mono now);
 /** Serves the path of a destination whose credit may have grown, and sets the subflow's timer. */
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now);

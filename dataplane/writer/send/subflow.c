@@ -253,10 +253,13 @@ static void resume_subflow(struct apus_dp_writer *w, struct apus_dp_destination 
 void apus_dp_writer_resume_subflows(struct apus_dp_writer *w)
 {
 	APUS_DP_EACH_SUBFLOW(d, w)
-	if (d->subflow.path)
-		apus_dp_writer_keep_unsent(w, d);
-	else
-		resume_subflow(w, d);
+	{
+		if (d->subflow.path)
+			apus_dp_writer_keep_unsent(w, d);
+		else
+			resume_subflow(w, d);
+		d->subflow.has_credit = false;
+	}
 	set_timer(w, &w->waiting);
 	w->routes.paused_count = 0;
 }
@@ -270,6 +273,7 @@ void apus_dp_writer_set_flow(struct apus_dp_writer *w, int32_t priority, uint64_
 	{
 		apus_dp_subflow_dequeue(&d->subflow);
 		d->subflow.not_before.ns = 0;
+		d->subflow.has_credit = false;
 		d->subflow.priority = priority;
 		set_timer(w, d);
 	}

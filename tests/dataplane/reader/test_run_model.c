@@ -220,7 +220,7 @@ static struct apus_wire_data data_of(apus_seq seq, const struct apus_wire_sample
 }
 
 static void send_singly(struct apus_dp_reader_state *s, apus_seq next,
-			const struct apus_wire_records *records, uint32_t status)
+			const struct apus_wire_run *records, uint32_t status)
 {
 	for (const struct apus_wire_sample *at = records->samples;
 	     at < records->samples + records->count; next = at++->seq + 1) {
@@ -241,7 +241,7 @@ static void send_singly(struct apus_dp_reader_state *s, apus_seq next,
 	}
 }
 
-/* A BATCH begins at the next number, overlaps what has come, or leaves a hole. */
+/* A run begins at the next number, overlaps what has come, or leaves a hole. */
 static void send_batch(uint32_t writer)
 {
 	static uint8_t payloads[APUS_WIRE_RUN_MAX][BYTES];
@@ -250,27 +250,27 @@ static void send_batch(uint32_t writer)
 	const apus_seq first =
 		apus_seq_max(readers[TWIN]->matches[writer]->net.window.next + shift, 1);
 	const bool skips = !scene.is_simple && draw(scene.is_stream ? 30 : 2) == 0;
-	struct apus_wire_records records = {
-		.count = 1 + draw(status || draw(3) ? 6 : APUS_WIRE_RUN_MAX),
-		.rest = {.payload = payloads[0], .end = payloads[0], .seq = first - 1}};
-	struct apus_wire_data head;
+	struct apus_wire_sample samples[APUS_WIRE_RUN_MAX] = {0};
+	struct apus_wire_run records = {samples, first,
+					1 + draw(status || draw(3) ? 6 : APUS_WIRE_RUN_MAX)};
+	apus_seq seq = first - 1;
 
 	for (uint32_t k = 0; k < records.count; k++) {
-		struct apus_wire_sample *s = &records.samples[k];
+		struct apus_wire_sample *s = &samples[k];
 
 		if (skips && draw(4) == 0) {
 			s->skip = draw(3) ? APUS_WIRE_SKIP_FILTERED : draw(4);
 			records.skips |= 1u << s->skip;
-			records.rest.seq += 1 + draw(3);
+			seq += 1 + draw(3);
 		}
-		s->seq = ++records.rest.seq;
+		s->seq = ++seq;
 		s->timestamp.ns = draw(20) ? INT64_MAX / 4 + s->seq : 1;
 		s->payload = payloads[k];
 		s->payload_bytes = encode(s->seq, payloads[k]);
 		records.payload_bytes += s->payload_bytes;
 	}
-	head = data_of(first, records.samples, status);
-	apus_dp_reader_batch(readers[BY_RUNS]->matches[writer], &head, &records,
+	records.head = data_of(first, samples, status);
+	apus_dp_reader_run(readers[BY_RUNS]->matches[writer], &records, NULL,
 			     &(struct apus_dp_origin){0}, pair.now);
 	send_singly(readers[TWIN]->matches[writer], first, &records, status);
 }

@@ -25,7 +25,7 @@ enum {
 	SRTPS_PREFIX = 0x33,
 	PROBE = 0x93,
 	COPY,
-	BATCH = 0xa0
+	BURST = 0xa1
 };
 
 static union {
@@ -88,7 +88,7 @@ static void put_with_payload(uint8_t *at, uint32_t writer)
 
 static void put_submessage(uint8_t *at, int message, int submessage)
 {
-	const bool is_data = *at == DATA || *at == DATA_FRAG || *at == BATCH;
+	const bool is_data = *at == DATA || *at == DATA_FRAG || *at == BURST;
 	const bool has_writer = *at != PAD && *at != INFO_TS && *at != INFO_SRC && *at != INFO_DST;
 	const uint32_t writer = has_writer ? big(at + (is_data ? 12 : 8)) : SPDP_WRITER;
 	const bool is_user = writer && !(writer & 0xc0);

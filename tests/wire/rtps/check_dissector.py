@@ -18,8 +18,8 @@ sys.path.insert(0, str(ROOT / "tests/interop"))
 from lib import capture  # noqa: E402
 
 EXPECTED = {
-    "submessage": "COPY,REPORT,PING,PROBE,PROGRESS,TALLY,BATCH",
-    "reader": ",".join(["0x00000107"] * 5), "writer": ",".join(["0x00000202"] * 5),
+    "submessage": "COPY,REPORT,PING,PROBE,PROGRESS,TALLY,BURST",
+    "reader": ",".join(["0x00000107"] * 6), "writer": ",".join(["0x00000202"] * 5 + ["0x00000302"]),
     "copy.flow": "21", "copy.number": "22", "copy.network": "1", "copy.sparse": "1", "room": "33",
     "missing.seq": "41,44", "missing.fragment": "0,3", "missing.count": "2,4",
     "checkpoint.stamp": "51,61", "checkpoint.bytes": "52,62", "checkpoint.samples": "53,63",
@@ -29,9 +29,9 @@ EXPECTED = {
     "progress.seq": "81", "progress.group_seq": "82", "progress.request": "1",
     "tally.end": "75", "tally.passed": "74", "tally.applied_from": "73", "tally.first": "72", "tally.age": "71",
     "tally.signature": "07" + "00" * 15, "tally.final": "1",
-    "batch.count": "4", "batch.protected": "", "gap.count": "2", "gap.reason": "2",
-    "sample.seq": "10,11,14,100", "sample.original_seq": "510,511,514,600",
-    "sample.payload": ",".join(f"000100000{i}000000" for i in range(4)),
+    "burst.count": "5", "burst.protected": "", "gap.count": "2", "gap.reason": "2",
+    "sample.seq": "10,11,14,100,7", "sample.original_seq": "510,511,514,600",
+    "sample.payload": ",".join(f"000100000{i}000000" for i in range(5)),
 }
 
 
@@ -53,7 +53,7 @@ def main():
         print("no tshark that runs Lua scripts for this user")
         return 77
     good = subprocess.run([sys.argv[1]], check=True, capture_output=True).stdout
-    marker = good.rindex(b"\x80\xa0\0\0")
+    marker = good.rindex(b"\x80\xa1\0\0")
 
     def changed(at, value):
         return good[:at] + bytes([value]) + good[at + 1:]
@@ -64,13 +64,13 @@ def main():
     for name, value in EXPECTED.items():
         assert whole[name] == value, (name, whole[name], whole["complaint"])
     assert re.findall(r"16:(\d+\.\d+)", whole["sample.time"]) == [
-        "40.000000005", "40.000000006", "39.999999999", "41.000000007"], whole["sample.time"]
+        "40.000000005", "40.000000006", "39.999999999", "41.000000007", "41.000000005"], whole["sample.time"]
     assert not whole["complaint"], whole["complaint"]
     declared = re.findall(r"APUS_WIRE_(\w+) = 0x[89a-f]\w,", (ROOT / "wire/rtps/message.h").read_text())
     assert sorted(declared) == sorted(whole["submessage"].split(",")), f"the dissector must know {declared}"
-    assert run["batch.count"] == "4,4" and not foreign["submessage"]
-    assert sealed["batch.protected"] and not sealed["sample.seq"] and not sealed["complaint"]
-    assert "BATCH: the submessage is too short" in too_long["complaint"]
+    assert run["burst.count"] == "5,5" and not foreign["submessage"]
+    assert sealed["burst.protected"] and not sealed["sample.seq"] and not sealed["complaint"]
+    assert "BURST: the submessage is too short" in too_long["complaint"]
     assert not [row["complaint"] for row in damaged if "Lua" in row["complaint"]]
     return 0
 

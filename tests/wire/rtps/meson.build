@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : [
-  'batch',
+  'burst',
   'build',
   'data',
   'info',

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writes one datagram with each of Apus's own submessages to stdout, for check_dissector.py. */
-#include "wire/rtps/batch_out.h"
+#include "wire/rtps/burst_out.h"
 
 #include <stdio.h>
 
 static const struct apus_eid reader = {0x107}, writer = {0x202};
 
-/* Samples 10, 11, 14 and 100 of a store, with a GAP in front of the third. */
-static void put_batch(struct apus_wire_builder *b)
+/* Samples 10, 11, 14 and 100 of a store, with a GAP in front of the third. Then sample 7 of another writer. */
+static void put_burst(struct apus_wire_builder *b)
 {
 	static const struct apus_guid origin = {{9}};
 	static const int64_t seqs[] = {10, 11, 14, 100}, times_ns[] = {5, 6, -1, 1000000007};
-	struct apus_wire_batch_out open = {0};
+	const struct apus_wire_data_out other = {reader, {0x302}, 7, (const uint8_t[8]){0, 1, 0, 0, 4}, 8};
+	struct apus_wire_burst_out open = {0};
 
 	for (uint8_t i = 0; i < 4; i++) {
 		const struct apus_wall time = {1000 * APUS_NS_PER_SEC + times_ns[i]};
@@ -26,13 +27,16 @@ static void put_batch(struct apus_wire_builder *b)
 				.related_seq = apus_wire_original_pack(seqs[i] + 500, 1)}};
 
 		if (i == 0 && (apus_wire_info_ts(b, time) ||
-			       apus_wire_batch_open(&open, b, data, time, b->capacity)))
+			       apus_wire_burst_open(&open, b, data, time, b->capacity)))
 			return;
-		apus_wire_batch_add(&open, data.seq,
+		apus_wire_burst_add(&open, data.seq,
 				    i == 2 ? APUS_WIRE_SKIP_FILTERED : APUS_WIRE_SKIP_NO_GAP, time,
 				    data.payload, data.payload_bytes);
 	}
-	apus_wire_batch_commit(&open, b);
+	if (apus_wire_burst_begin_run(&open, &other, open.timestamp))
+		apus_wire_burst_add(&open, other.seq, APUS_WIRE_SKIP_NO_GAP,
+				    (struct apus_wall){open.timestamp.ns - 2}, other.payload, other.payload_bytes);
+	apus_wire_burst_commit(&open, b);
 }
 
 int main(void)
@@ -53,6 +57,6 @@ int main(void)
 	apus_wire_progress(&b, &(struct apus_wire_progress){reader, writer, 81, 82, true});
 	apus_wire_tally(&b,
 			&(struct apus_wire_tally){reader, writer, 75, 74, 73, {7}, true, 72, 71});
-	put_batch(&b);
+	put_burst(&b);
 	return fwrite(bytes, b.length, 1, stdout) != 1;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: a BATCH means exactly what the submessages mean that it replaces, and a damaged one is refused.
- * Method: random streams are written with and without batches. The first datagram is parsed and
+ * Goal: a BURST means exactly what the submessages mean that it replaces, and a damaged one is refused.
+ * Method: random streams are written with and without bursts. The first datagram is parsed and
  * written again as standard RTPS, and must then equal the second.
  */
 #include <setjmp.h>
@@ -11,16 +11,18 @@
 #include <stdlib.h>
 #include <cmocka.h>
 
-#include "tests/wire/rtps/unbatch.h"
-#include "wire/rtps/batch_out.h"
+#include "tests/wire/rtps/records.h"
+#include "wire/rtps/burst_out.h"
+
+#define SAMPLES 100
 
 struct datagram {
 	struct apus_wire_builder b;
-	struct apus_wire_batch_out open;
-	uint8_t bytes[60000];
+	struct apus_wire_burst_out open;
+	uint8_t bytes[65000];
 };
 
-static struct datagram plain, batched, expanded;
+static struct datagram plain, packed, expanded;
 static uint8_t noise[8192];
 static unsigned seed = 1;
 
@@ -31,7 +33,7 @@ static uint32_t draw(uint32_t below)
 
 static void begin(struct datagram *d)
 {
-	d->open = (struct apus_wire_batch_out){0};
+	d->open = (struct apus_wire_burst_out){0};
 	apus_wire_begin(&d->b, d->bytes, sizeof(d->bytes), &(struct apus_prefix){{1}});
 }
 
@@ -42,17 +44,17 @@ static void put(struct datagram *d, const struct apus_wire_data_out *data, struc
 
 static bool add(const struct apus_wire_data_out *d, enum apus_wire_skip skip, struct apus_wall time)
 {
-	if (!apus_wire_batch_add(&batched.open, d->seq, skip, time, d->payload, d->payload_bytes))
+	if (!apus_wire_burst_add(&packed.open, d->seq, skip, time, d->payload, d->payload_bytes))
 		return false;
-	apus_wire_batch_commit(&batched.open, &batched.b);
+	apus_wire_burst_commit(&packed.open, &packed.b);
 	return true;
 }
 
-static void open_batch(const struct apus_wire_data_out *d, struct apus_wall time)
+static void open_burst(const struct apus_wire_data_out *d, struct apus_wall time)
 {
-	assert_int_equal(apus_wire_info_ts(&batched.b, time), 0);
+	assert_int_equal(apus_wire_info_ts(&packed.b, time), 0);
 	assert_int_equal(
-		apus_wire_batch_open(&batched.open, &batched.b, *d, time, batched.b.capacity), 0);
+		apus_wire_burst_open(&packed.open, &packed.b, *d, time, packed.b.capacity), 0);
 	assert_true(add(d, APUS_WIRE_SKIP_NO_GAP, time));
 }
 
@@ -70,19 +72,23 @@ static void expand_data(struct apus_wire_data d, struct apus_wall time)
 	    time);
 }
 
-static void expand_batch(const struct apus_wire_batch *batch, struct apus_wall time)
+static void expand_burst(const struct apus_wire_burst *burst, struct apus_wall time)
 {
-	for (struct apus_wire_record r = apus_wire_batch_begin(batch, time);
-	     apus_wire_batch_next(&r);) {
-		const struct apus_wire_gap gap = apus_wire_batch_gap(batch, r);
+	struct apus_wire_part part;
 
-		if (r.skip)
-			apus_wire_gap(&expanded.b, &gap);
-		expand_data(apus_wire_batch_data(batch, r), r.timestamp);
-	}
+	for (bool has_part = apus_wire_part_first(burst, time, &part); has_part;
+	     has_part = apus_wire_part_next(&part))
+		for (const struct apus_wire_run *r = part.runs; r < part.runs + part.run_count; r++)
+			for (uint32_t k = 0; k < r->count; k++) {
+				const struct apus_wire_gap gap = record_gap(r, k);
+
+				if (r->samples[k].skip)
+					apus_wire_gap(&expanded.b, &gap);
+				expand_data(record_data(r, k), r->samples[k].timestamp);
+			}
 }
 
-/* Returns the number of samples in batches, or -1 unless all submessages are accepted. */
+/* Returns the number of samples in bursts, or -1 unless all submessages are accepted. */
 static int expand(void)
 {
 	enum apus_wire_verdict verdict;
@@ -91,16 +97,16 @@ static int expand(void)
 	int count = 0;
 
 	begin(&expanded);
-	apus_wire_open(&m, batched.bytes, batched.b.length);
+	apus_wire_open(&m, packed.bytes, packed.b.length);
 	while ((verdict = apus_wire_next(&m, &s)) == APUS_WIRE_ACCEPT) {
 		if (s.id == APUS_WIRE_GAP)
 			apus_wire_gap(&expanded.b, &s.gap);
 		if (s.id == APUS_WIRE_DATA)
 			expand_data(s.data, m.receiver.timestamp);
-		if (s.id != APUS_WIRE_BATCH)
+		if (s.id != APUS_WIRE_BURST)
 			continue;
-		expand_batch(&s.batch, m.receiver.timestamp);
-		count += (int)s.batch.count;
+		expand_burst(&s.burst, m.receiver.timestamp);
+		count += (int)s.burst.count;
 	}
 	return verdict == APUS_WIRE_END ? count : -1;
 }
@@ -120,13 +126,13 @@ static void put_gap(struct datagram *to, const struct apus_wire_data_out *d, int
 }
 
 /* Returns true if the sample needs another head than the one before. */
-static bool vary(struct apus_wire_data_out *d, struct apus_wire_inline_out *qos)
+static bool vary(struct apus_wire_data_out *d, struct apus_wire_inline_out *qos, uint32_t odds)
 {
 	static const struct apus_guid origin = {{7}};
 
 	d->payload = noise + draw(100);
-	d->payload_bytes = draw(50) ? 4 + draw(100) : 4088 + draw(5);
-	switch (draw(40)) {
+	d->payload_bytes = draw(100) ? 4 + draw(100) : 4088 + draw(5);
+	switch (draw(odds)) {
 	case 0: d->reader.value ^= 1; break;
 	case 1: d->writer.value ^= 1; break;
 	case 2: qos->filter_info = noise + draw(2); break;
@@ -140,7 +146,7 @@ static bool vary(struct apus_wire_data_out *d, struct apus_wire_inline_out *qos)
 	return true;
 }
 
-static void a_batch_means_what_it_replaces(void **state)
+static void a_burst_means_what_it_replaces(void **state)
 {
 	static const int64_t edges[] = {-2,
 					-1,
@@ -149,54 +155,65 @@ static void a_batch_means_what_it_replaces(void **state)
 					14,
 					15,
 					16,
-					65534,
-					65535,
+					INT16_MIN,
+					-INT16_MAX,
+					INT16_MAX,
+					INT16_MAX + 1,
 					INT32_MAX,
 					INT64_C(1) << 31,
 					UINT32_MAX,
 					INT64_C(1) << 32};
-	int count = 0;
+	int count = 0, runs = 0;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(noise); i++)
 		noise[i] = (uint8_t)draw(256);
 	for (int round = 0; round < 1000; round++) {
-		struct apus_wire_inline_out qos = {.related_seq = apus_wire_original_pack(900, 3),
+		struct apus_wire_inline_out qos = {.related_seq = apus_wire_original_pack(90000000, 3),
 						   .filter_info = noise};
-		struct apus_wire_data_out d = {.seq = 100, .qos = &qos};
+		struct apus_wire_data_out d = {.seq = 10000000, .qos = &qos};
+		/* With rare edges, a BURST or a run is longer than a part. */
+		const uint32_t odds = round % 2 ? 3 : 200;
 		struct apus_wall time = {APUS_NS_PER_SEC};
 
 		begin(&plain);
-		begin(&batched);
-		for (int i = 0; i < 30; i++) {
-			const int64_t skipped = draw(3) ? 0 : edges[draw(APUS_ARRAY_LENGTH(edges))];
+		begin(&packed);
+		for (int i = 0; i < SAMPLES; i++) {
+			const int64_t skipped = draw(odds) ? 0 : edges[draw(APUS_ARRAY_LENGTH(edges))];
 			const enum apus_wire_skip skip = (enum apus_wire_skip)draw(4);
-			const bool differs = vary(&d, &qos) || i == 0;
+			const bool differs = vary(&d, &qos, round % 3 ? 10 : 2000) || i == 0;
 
 			d.seq += skipped + 1;
 			qos.related_seq += skipped + 1;
-			time.ns += draw(3) ? 200 : edges[draw(APUS_ARRAY_LENGTH(edges))];
+			time.ns += draw(odds) ? 200 : edges[draw(APUS_ARRAY_LENGTH(edges))];
 			put_gap(&plain, &d, skipped, skip);
 			put(&plain, &d, time);
 			if (!differs && add(&d, skip, time)) {
 				count++;
 				continue;
 			}
-			put_gap(&batched, &d, skipped, skip);
-			open_batch(&d, time);
+			if (i > 0 && !(skip && skipped > 0) &&
+			    apus_wire_burst_begin_run(&packed.open, &d, time)) {
+				assert_true(add(&d, APUS_WIRE_SKIP_NO_GAP, time));
+				runs++;
+				continue;
+			}
+			put_gap(&packed, &d, skipped, skip);
+			open_burst(&d, time);
 		}
-		assert_int_equal(expand(), 30);
+		assert_int_equal(expand(), SAMPLES);
 		assert_int_equal(expanded.b.length, plain.b.length);
 		assert_memory_equal(expanded.bytes, plain.bytes, plain.b.length);
 	}
-	assert_in_range(count, 15000, 30000);
+	assert_in_range(count, 20000, 1000 * SAMPLES);
+	assert_in_range(runs, 20000, 1000 * SAMPLES);
 }
 
-/* The BATCH begins at byte 32, and its marker at 56. */
+/* The BURST begins at byte 32, and its marker at 56. */
 static void put_three(apus_seq first)
 {
-	begin(&batched);
-	open_batch(&(struct apus_wire_data_out){.seq = first, noise, 8}, (struct apus_wall){1});
+	begin(&packed);
+	open_burst(&(struct apus_wire_data_out){.seq = first, noise, 8}, (struct apus_wall){1});
 	for (int i = 1; i < 3; i++)
 		assert_true(add(&(struct apus_wire_data_out){.seq = first + i, noise, 8},
 				APUS_WIRE_SKIP_NO_GAP, (struct apus_wall){1}));
@@ -208,16 +225,16 @@ static void a_sample_adds_one_word_within_the_limit(void **state)
 
 	(void)state;
 	put_three(1);
-	assert_int_equal(batched.b.length, 96);
-	batched.open.limit = batched.bytes + 107;
+	assert_int_equal(packed.b.length, 96);
+	packed.open.limit = packed.bytes + 107;
 	assert_false(add(&d, APUS_WIRE_SKIP_NO_GAP, (struct apus_wall){1}));
 	assert_int_equal(expand(), 3);
-	batched.open.limit++;
+	packed.open.limit++;
 	assert_true(add(&d, APUS_WIRE_SKIP_NO_GAP, (struct apus_wall){1}));
 	assert_int_equal(expand(), 4);
 }
 
-static void a_damaged_batch_is_refused(void **state)
+static void a_damaged_burst_is_refused(void **state)
 {
 	static const uint8_t damage[][2] = {
 		{7, 0x10},  /* another vendor's submessage */
@@ -237,7 +254,34 @@ static void a_damaged_batch_is_refused(void **state)
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(damage); i++) {
 		put_three(APUS_WIRE_SEQ_MAX - 2);
 		assert_int_equal(expand(), 3);
-		batched.bytes[damage[i][0]] = damage[i][1];
+		packed.bytes[damage[i][0]] = damage[i][1];
+		assert_int_equal(expand(), -1);
+		assert_int_equal(expanded.b.length, APUS_WIRE_HEADER_BYTES);
+	}
+}
+
+static void a_damaged_head_refuses_all_runs(void **state)
+{
+	static const uint8_t damage[][2] = {
+		{34, 72},  /* the head is cut off */
+		{34, 76},  /* a run without a record */
+		{97, 4},   /* inline QoS that is none */
+		{97, 8},   /* an unknown flag */
+		{108, 0},  /* sequence number 0 */
+		{112, 0},  /* a head behind a head */
+		{112, 3},  /* beyond the end */
+	};
+	const struct apus_wire_data_out d = {.writer = {2}, .seq = 9, noise, 8};
+
+	(void)state;
+	memset(noise, 0xff, 8);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(damage); i++) {
+		put_three(1);
+		assert_true(apus_wire_burst_begin_run(&packed.open, &d, (struct apus_wall){1}));
+		assert_true(add(&d, APUS_WIRE_SKIP_NO_GAP, (struct apus_wall){1}));
+		assert_int_equal(packed.b.length, 96 + APUS_WIRE_HEAD_BYTES + 12);
+		assert_int_equal(expand(), 4);
+		packed.bytes[damage[i][0]] = damage[i][1];
 		assert_int_equal(expand(), -1);
 		assert_int_equal(expanded.b.length, APUS_WIRE_HEADER_BYTES);
 	}
@@ -246,9 +290,10 @@ static void a_damaged_batch_is_refused(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_batch_means_what_it_replaces),
+		cmocka_unit_test(a_burst_means_what_it_replaces),
 		cmocka_unit_test(a_sample_adds_one_word_within_the_limit),
-		cmocka_unit_test(a_damaged_batch_is_refused),
+		cmocka_unit_test(a_damaged_burst_is_refused),
+		cmocka_unit_test(a_damaged_head_refuses_all_runs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The BATCH submessages of a batch: the loop that every small sample of a fast writer takes for each address. */
+/* The BURST submessages of a batch: the loop that every small sample of a fast writer takes for each address. */
 #include "dataplane/writer/send/sender.h"
 
 #include <sys/param.h>
@@ -9,17 +9,17 @@ struct terms {
 	const struct apus_dp_entry *entries;
 	uint32_t most_bytes;
 	apus_seq
-		results_from; /* a BATCH may say that the samples from here on have passed; 0: never */
+		results_from; /* a run may say that the samples from here on have passed; 0: never */
 };
 
-static struct terms terms_for(const struct apus_dp_writer *w,
+static APUS_ALWAYS_INLINE struct terms terms_for(const struct apus_dp_writer *w,
 			      const struct apus_dp_writer_target *target)
 {
 	const struct apus_dp_worker *worker = w->worker;
 	const struct apus_dp_writer_state *s = &w->readers.states[target->states[0]];
 	/* A path with a small MTU may divide a sample above one piece, and a device may send one in place. */
 	const uint32_t copied =
-		w->attached.region ? APUS_DP_OUT_COPY_BYTES : APUS_WIRE_BATCH_SAMPLE_BYTES_MAX;
+		w->attached.region ? APUS_DP_OUT_COPY_BYTES : APUS_WIRE_RECORD_BYTES_MAX;
 	const uint32_t whole = MIN(worker->out.mtu.piece_bytes, worker->config.fragment_bytes);
 	/* The results of several filters differ from sample to sample, so those readers evaluate their own. */
 	const bool has_results = target->state_count == 1 && apus_dp_is_filtered(s);
@@ -52,11 +52,11 @@ static APUS_ALWAYS_INLINE apus_seq results_of(struct terms t, const struct apus_
 
 /* Returns false if the sample's inline QoS is its alone. */
 static APUS_ALWAYS_INLINE bool describe(struct terms t, const struct apus_dp_entry *e,
-					struct apus_dp_batch_qos *out)
+					struct apus_dp_run_qos *out)
 {
 	const struct apus_dp_marks *m = apus_dp_cache_marks(e);
 
-	*out = (struct apus_dp_batch_qos){
+	*out = (struct apus_dp_run_qos){
 		results_of(t, e), m->coherent_seq,
 		m->related_seq ? (uint64_t)m->related_seq - (uint64_t)e->seq : 0,
 		m->related_writer};
@@ -64,9 +64,9 @@ static APUS_ALWAYS_INLINE bool describe(struct terms t, const struct apus_dp_ent
 }
 
 static APUS_ALWAYS_INLINE bool shares(struct terms t, const struct apus_dp_entry *e,
-				      const struct apus_dp_batch_qos *qos, bool is_marked)
+				      const struct apus_dp_run_qos *qos, bool is_marked)
 {
-	struct apus_dp_batch_qos own;
+	struct apus_dp_run_qos own;
 
 	if (!is_marked)
 		return !e->marked && results_of(t, e) == qos->results_from;
@@ -75,56 +75,63 @@ static APUS_ALWAYS_INLINE bool shares(struct terms t, const struct apus_dp_entry
 	       apus_guid_equal(&own.origin, &qos->origin);
 }
 
-/* Adds records to a datagram's BATCH. Returns the bits of `wanted` that are left. */
-static APUS_NOINLINE uint64_t add_records(struct apus_dp_writer *w, struct terms t,
+/* Adds records to a datagram's open run. Returns the bits of `wanted` that are left. */
+static APUS_ALWAYS_INLINE uint64_t add_records(struct apus_dp_writer *w, struct terms t,
 					  struct apus_dp_datagram *d, const uint32_t *slots,
 					  uint64_t wanted, struct apus_dp_portion *p)
 {
-	struct apus_wire_batch_out batch = d->batch;
-	const bool is_marked = d->batch_qos.coherent_seq || d->batch_qos.original;
+	struct apus_wire_burst_out burst = d->burst;
+	const bool is_marked = d->run_qos.coherent_seq || d->run_qos.original;
 	int64_t left_bytes = (int64_t)p->budget_bytes - p->bytes;
-	/* Numbers up to `covered` are merely not in this BATCH. */
-	int skip = batch.last == p->covered ? p->skip : APUS_WIRE_SKIP_NO_GAP;
+	/* Numbers up to `covered` are merely not in this run. */
+	int skip = burst.last == p->covered ? p->skip : APUS_WIRE_SKIP_NO_GAP;
 	uint32_t count = 0, gaps = 0;
 
 	for (; wanted && left_bytes > 0; wanted &= wanted - 1, count++, skip = p->skip) {
 		const struct apus_dp_entry *e = next_record(t, slots, wanted);
-		const apus_seq before = batch.last;
+		const apus_seq before = burst.last;
 		uint32_t bytes;
 
-		if (!e || !shares(t, e, &d->batch_qos, is_marked))
+		if (!e || !shares(t, e, &d->run_qos, is_marked))
 			break;
 		bytes = e->payload_bytes;
 		if ((e->seq != before + 1 && skip == APUS_DP_NO_SKIP) ||
-		    !apus_wire_batch_add(&batch, e->seq, (enum apus_wire_skip)skip, e->source,
+		    !apus_wire_burst_add(&burst, e->seq, (enum apus_wire_skip)skip, e->source,
 					 e->payload, bytes))
 			break;
-		if (batch.last != before + 1)
+		if (burst.last != before + 1)
 			gaps += skip != APUS_WIRE_SKIP_NO_GAP;
 		left_bytes -= apus_wire_padded(bytes) + APUS_WIRE_OVERHEAD_BYTES;
 	}
 	if (!count)
 		return wanted;
-	apus_wire_batch_commit(&batch, &d->builder);
-	d->batch = batch;
-	p->covered = batch.last;
+	apus_wire_burst_commit(&burst, &d->builder);
+	d->burst = burst;
+	p->covered = burst.last;
 	p->bytes = (uint32_t)(p->budget_bytes - left_bytes);
 	p->samples += count;
 	apus_counter_add(&w->counters.gaps, gaps);
-	apus_counter_add(&w->counters.filter_info, d->batch_qos.results_from ? count : 0);
+	apus_counter_add(&w->counters.filter_info, d->run_qos.results_from ? count : 0);
 	return wanted;
 }
 
-/* Begins a BATCH for a sample. Returns its datagram, or NULL if the sample needs a DATA. */
-static struct apus_dp_datagram *begin(struct apus_dp_writer *w, struct terms t,
+static inline bool ends_in_burst(const struct apus_dp_datagram *d)
+{
+	return d && d->burst.end == d->builder.bytes + d->builder.length;
+}
+
+/* Begins a run for a sample, in the BURST of `d` if that is possible. Returns its datagram, or NULL if the sample
+ * needs a DATA. */
+static APUS_ALWAYS_INLINE struct apus_dp_datagram *begin(struct apus_dp_writer *w, struct terms t,
+				      struct apus_dp_datagram *d,
 				      const struct apus_dp_writer_target *target,
 				      const struct apus_dp_entry *e)
 {
 	struct apus_wire_data_out first = {target->reader, w->eid, e->seq, NULL, e->payload_bytes};
 	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
 	struct apus_wire_inline_out qos;
-	struct apus_dp_batch_qos shared;
-	struct apus_dp_datagram *d;
+	const bool is_shared = target->runs == APUS_DP_ANY_RUNS;
+	struct apus_dp_run_qos shared;
 
 	if (!describe(t, e, &shared))
 		return NULL;
@@ -136,9 +143,16 @@ static struct apus_dp_datagram *begin(struct apus_dp_writer *w, struct terms t,
 						   shared.results_from != 0, info);
 		first.qos = &qos;
 	}
-	d = apus_dp_out_batch(&w->worker->out, target->to, target->dest, e->source, &first);
-	if (d)
-		d->batch_qos = shared;
+	if (is_shared && ends_in_burst(d) && d->is_shared &&
+	    apus_wire_burst_begin_run(&d->burst, &first, e->source)) {
+		d->reader = first.reader;
+		d->writer = first.writer;
+	} else if (!(d = apus_dp_out_burst(&w->worker->out, target->to, target->dest, e->source,
+					   &first))) {
+		return NULL;
+	}
+	d->is_shared = is_shared;
+	d->run_qos = shared;
 	return d;
 }
 
@@ -163,35 +177,37 @@ static APUS_NOINLINE void put_copy(struct apus_dp_writer *w, struct apus_dp_writ
 		struct apus_dp_portion all = {at.seq - 1, APUS_WIRE_SKIP_NO_GAP, UINT32_MAX,
 					      UINT32_MAX};
 
-		if (apus_dp_writer_put_batch(w, &target, &span, &all))
+		if (apus_dp_writer_put_burst(w, &target, &span, &all))
 			continue;
 		(void)apus_dp_writer_put(w, span.slots[at.seq - span.first], &at, &target, 0);
 		span.wanted &= span.wanted - 1;
 	}
 }
 
-bool apus_dp_writer_put_batch(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
+bool apus_dp_writer_put_burst(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
 			      struct apus_dp_span *span, struct apus_dp_portion *p)
 {
-	struct apus_dp_datagram *d = apus_dp_out_open(&w->worker->out, target->to, target->dest);
+	struct apus_dp_datagram *open = apus_dp_out_find(&w->worker->out, target->to),
+				*d = open && apus_dp_datagram_is_for(open, target->dest) ? open : NULL;
 	const bool follows =
 		d && d->writer.value == w->eid.value && d->reader.value == target->reader.value;
+	/* A sample stays a DATA unless it has a neighbour, which makes a further one likely. */
+	const bool has_neighbour =
+		follows || span->wanted & (span->wanted - 1) ||
+		(target->runs == APUS_DP_ANY_RUNS && (w->batch.next || (d && d->writer.value)));
 	const uint64_t allowed = lowest_bits(span->wanted, p->budget_samples);
 	const struct terms t = terms_for(w, target);
+	bool is_open = follows && ends_in_burst(d) &&
+		       (d->burst.last == p->covered || apus_dp_span_next(span) == p->covered + 1);
 	uint64_t left = allowed;
 
-	if (follows && d->batch.end == d->builder.bytes + d->builder.length &&
-	    (d->batch.last == p->covered || apus_dp_span_next(span) == p->covered + 1))
-		left = add_records(w, t, d, span->slots, left, p);
-	/* A sample stays a DATA unless it has a neighbour of its writer, which makes a further one likely. */
-	while (left && p->bytes < p->budget_bytes &&
-	       (follows || span->wanted & (span->wanted - 1))) {
+	for (; left && p->bytes < p->budget_bytes && has_neighbour; is_open = false) {
 		const struct apus_dp_entry *e = next_record(t, span->slots, left);
 
-		if (!e || e->seq != p->covered + 1 || !(d = begin(w, t, target, e)))
+		if (!e || (!is_open && (e->seq != p->covered + 1 || !(d = begin(w, t, d, target, e)))))
 			break;
 		left = add_records(w, t, d, span->slots, left, p);
-		apus_invariant(p->covered >= e->seq);
+		apus_invariant(is_open || p->covered >= e->seq);
 	}
 	span->wanted ^= allowed ^ left;
 	apus_counter_add(&w->counters.data_sent, p->samples);
