@@ -192,7 +192,7 @@ static bool is_watched(const struct apus_dp_worker *worker)
 	return atomic_load(&worker->ring_watch.state) != APUS_DP_UNWATCHED;
 }
 
-bool apus_dp_is_driving(const struct apus_writer *w)
+APUS_ALWAYS_INLINE bool apus_dp_is_driving(const struct apus_writer *w)
 {
 	const struct apus_dp_worker *worker = w->worker;
 
