@@ -45,6 +45,13 @@ struct apus_counter {
 	_Atomic uint64_t value;
 };
 
+/** For a gauge. */
+static inline void apus_counter_set(struct apus_counter *c, uint64_t value)
+{
+	/* Relaxed: pairs with apus_counter_get(), and publishes nothing else. */
+	atomic_store_explicit(&c->value, value, memory_order_relaxed);
+}
+
 static inline void apus_counter_add(struct apus_counter *c, uint64_t n)
 {
 #if defined(__x86_64__)

@@ -607,10 +607,8 @@ static void control_round(struct apus_participant *p)
 		next = apus_mono_min(next, apus_dp_worker_backstop(p->workers[i], now));
 	next = p->goodbyes.count ? now : apus_ctl_recheck_turn(p, now, next);
 	next = apus_mono_min(next, apus_dp_worker_announce(p->control, now));
-	for (uint32_t i = 0; i < p->worker_count; i++) {
+	for (uint32_t i = 0; i < p->worker_count; i++)
 		next = apus_mono_min(next, apus_dp_worker_announce(p->workers[i], now));
-		next = apus_mono_min(next, apus_dp_write_rings_backstop(p->workers[i], now));
-	}
 	apus_dp_worker_take_turn(p->control);
 	pthread_mutex_unlock(&p->lock);
 	apus_dp_worker_sleep(p->control, next.ns);
@@ -985,9 +983,6 @@ int apus_worker_poll(struct apus_participant *participant, uint32_t idx)
 		return APUS_EAGAIN;
 	now = apus_quick_mono(&w->clock);
 	work = apus_dp_worker_poll_in_loop(w, now);
-	apus_dp_worker_note_poll(w);
-	if (w->write_rings && w->event_fd < 0 && apus_dp_write_rings_watch(w))
-		apus_dp_worker_wake(participant->control); /* it is the backstop */
 	if (work == 0 && w->event_fd >= 0)
 		apus_dp_worker_fd_lower(w, now);
 	apus_dp_worker_end_turn(w);

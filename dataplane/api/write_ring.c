@@ -186,20 +186,13 @@ static int drain_to(struct apus_writer *w, uint64_t end, struct apus_dp_room_wai
 	return rc;
 }
 
-static bool is_watched(const struct apus_dp_worker *worker)
-{
-	/* Q4: seq_cst, pairs with Q3. */
-	return atomic_load(&worker->ring_watch.state) != APUS_DP_UNWATCHED;
-}
-
 APUS_ALWAYS_INLINE bool apus_dp_is_driving(const struct apus_writer *w)
 {
 	const struct apus_dp_worker *worker = w->worker;
 
-	/* Relaxed, both: only this thread stores its own id, and see note_refusal(). */
-	return !worker->spawned && worker->config.coalesces && is_watched(worker) &&
-	       atomic_load_explicit(&worker->ring_watch.thread, memory_order_relaxed) ==
-		       apus_thread_id() &&
+	/* Relaxed: see note_refusal(). */
+	return apus_dp_write_rings_watcher(worker) == apus_thread_id() && !worker->spawned &&
+	       worker->config.coalesces &&
 	       !atomic_load_explicit(&w->ring->refusal, memory_order_relaxed) &&
 	       apus_dp_write_ring_is_empty(w->ring);
 }
@@ -210,10 +203,10 @@ static bool spin_for_worker(const struct apus_writer *w, uint64_t head)
 	const bool polls = worker->idle != APUS_DP_IDLE_BLOCK && w->max_blocking_ns > 0;
 
 	for (int i = 0; apus_dp_write_ring_head(w->ring) == head; i++) {
-		/* Relaxed: a hint. A thread that runs the worker itself would spin in vain. */
-		if (!polls || i == FULL_POLLS || !is_watched(worker) ||
-		    atomic_load_explicit(&worker->ring_watch.thread, memory_order_relaxed) ==
-			    apus_thread_id())
+		const uint32_t watcher = apus_dp_write_rings_watcher(worker);
+
+		/* A thread that runs the worker itself would spin in vain. */
+		if (!polls || i == FULL_POLLS || !watcher || watcher == apus_thread_id())
 			return false;
 		for (int k = 0; k < PAUSES_A_POLL; k++)
 			apus_cpu_relax();
@@ -259,7 +252,7 @@ int apus_dp_enqueue(struct apus_writer *w, const void *sample, const void *paylo
 	int rc = 0;
 
 	/* While no thread polls a driven worker, the caller has to send anyway, and then it can pack. */
-	if ((!sample && !payload) || (APUS_UNLIKELY(!is_watched(w->worker)) && !w->worker->spawned))
+	if ((!sample && !payload) || (APUS_UNLIKELY(!apus_dp_write_rings_watcher(w->worker)) && !w->worker->spawned))
 		return make_way(w, deadline);
 	apus_prefetch_owned(&ring->tail, 1);
 	/* Relaxed: see note_refusal(). */
@@ -278,7 +271,7 @@ int apus_dp_enqueue(struct apus_writer *w, const void *sample, const void *paylo
 			break;
 		rc = await_worker(w, head, &deadline);
 	}
-	if (rc == 0 && APUS_UNLIKELY(!is_watched(w->worker)))
+	if (rc == 0 && APUS_UNLIKELY(!apus_dp_write_rings_watcher(w->worker)))
 		apus_dp_write_ring_alert(w->worker, ring);
 	return rc == APUS_DP_NOT_QUEUED ? make_way(w, deadline) : rc;
 }

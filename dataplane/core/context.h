@@ -15,9 +15,11 @@
 #include "dataplane/core/alarm.h"
 #include "dataplane/core/bells.h"
 #include "dataplane/core/heard.h"
+#include "dataplane/core/jitter.h"
 #include "dataplane/io/transport.h"
 #include "dataplane/core/out.h"
 #include "dataplane/core/pack.h"
+#include "dataplane/core/poller.h"
 #include "dataplane/core/registry.h"
 #include "dataplane/snapshot/snapshot.h"
 #include "dataplane/core/spool.h"
@@ -54,6 +56,7 @@ struct apus_dp_worker_counters {
 	struct apus_counter pulses;         /* assertions of liveliness passed on by control */
 	struct apus_counter pulses_lost;    /* of these, those that found no room */
 	struct apus_counter lock_revocations; /* each has interrupted the process's threads */
+	struct apus_dp_jitter jitter;
 };
 
 /** Fixed parameters of a worker. */
@@ -158,13 +161,7 @@ struct apus_dp_open_batches {
 	struct apus_dp_writer *first, *last;
 	uint32_t
 		subflow_count; /* of these writers, plus one for each, which bounds the work of closing */
-};
-
-/** How the application polls a driven worker. */
-struct apus_dp_loop {
-	struct apus_mono polled_at;
-	uint32_t quick_polls; /* in a row, each within APUS_DP_PACK_NS of the one before */
-	bool has_written;     /* a write has left a batch open since the latest poll */
+	bool has_grown; /* a write has left a batch open since the application's latest poll */
 };
 
 struct apus_dp_worker {
@@ -175,10 +172,12 @@ struct apus_dp_worker {
 	_Atomic int64_t sleep_until_ns; /* of its thread; 0 = awake; W1 */
 	_Atomic uint32_t pulse_head;    /* of `pulses`: consumer; under the turn */
 	_Atomic uint32_t pulse_tail;    /* producer; under control's lock */
-	/* Driven, once somebody has asked for a descriptor (worker/fd.c); under the turn. -1: nobody has. */
-	int event_fd, timer_fd;
 	struct apus_dp_sleeper *sleepers; /* worker/sleeper.h */
 	struct apus_dp_open_batches batches;
+	struct apus_dp_poller poller;
+	_Atomic int64_t late_ns; /* apus_dp_poller_late_ns(), for threads without the lock */
+	bool is_armed; /* work from other threads and processes rings a doorbell; see apus_dp_worker_arm() */
+	int event_fd;  /* of a driven worker (worker/fd.c); -1: nobody has asked for it */
 
 	struct apus_dp_worker_config config;
 	struct apus_dp_news news_readers, news_writers;
@@ -188,7 +187,6 @@ struct apus_dp_worker {
 	struct apus_dp_wheel wheel;
 	/* Of application threads that publish and take; under the turn. */
 	_Alignas(APUS_LINE_BYTES) struct apus_quick_clock clock;
-	struct apus_dp_loop loop;
 	struct apus_dp_pack pack;
 	struct apus_dp_paths *paths; /* flow/path.h */
 	struct apus_dp_out out;
@@ -215,8 +213,6 @@ struct apus_dp_worker {
 	struct apus_dp_shm_in *shm_polled;
 	struct apus_dp_shm_in *shm_latest; /* that has had records last, or NULL */
 	uint64_t shm_round;
-	uint64_t shm_polls;             /* since the worker last prepared to sleep */
-	struct apus_mono shm_polled_at; /* the latest of them */
 	struct apus_dp_timer shm_timer;
 	struct apus_dp_writer *stalled;         /* writer/stall.h */
 	struct apus_dp_write_ring *write_rings; /* worker/write_ring.h */
@@ -226,7 +222,6 @@ struct apus_dp_worker {
 	uint32_t other_matches; /* of its readers and writers, that are not through shared memory */
 	bool has_shared;        /* some match has been */
 	bool shm_busy;          /* something came there since the network was looked at */
-	bool shm_dozing;        /* their writers have been asked to wake this worker */
 	struct apus_mono net_looked; /* when the network was last looked at */
 	int64_t empty_look_ns;       /* what such a look has taken that found nothing */
 
@@ -249,12 +244,8 @@ struct apus_dp_worker {
 	size_t scratch_bytes;
 
 	struct apus_lock_share share; /* of the threads that write */
-	/* Each queued write reads this line, so it seldom changes. */
-	struct {
-		_Atomic uint32_t state APUS_CACHE_ALIGNED; /* enum apus_dp_ring_watch */
-		_Atomic uint32_t thread;                   /* that last began to watch */
-		struct apus_mono due; /* of the backstop; the control thread's */
-	} ring_watch;
+	/* The poller's thread while it drains the write rings, or 0. Each queued write reads this line. */
+	_Atomic uint32_t ring_watcher APUS_CACHE_ALIGNED;
 	struct apus_dp_worker *exit_next; /* worker/exit.c, under the lock of its list */
 	bool is_exiting;                  /* likewise */
 
@@ -263,15 +254,12 @@ struct apus_dp_worker {
 	_Atomic bool has_sleepers;
 	bool is_ending;
 	struct apus_mono announce_due; /* the control thread's; 0: it owes the sleepers nothing */
-	struct {
-		uint32_t thread, polls;
-		struct apus_mono trusted_until;
-	} poller; /* the thread that polls a driven worker while others sleep */
 
 	/* Sleeping (idle = block). */
 	int wake_fd;          /* eventfd; never given to a peer */
 	int bells_fd;         /* shm/bell.h; negative without has_bells */
-	int64_t timer_due_ns; /* driven: what timer_fd is armed for; INT64_MAX: nothing */
+	int timer_fd;         /* wakes a waiter that has the descriptor or stands in; or negative */
+	int64_t timer_due_ns; /* what it is armed for; INT64_MAX: nothing */
 	/* worker/sleep.c; under the turn. The two sets are negative until the thread first sleeps. */
 	int inputs_fd;           /* epoll set of the queue and the doorbells */
 	int gate_fd;             /* epoll set of inputs_fd, which the worker thread sleeps on */
@@ -293,15 +281,23 @@ struct apus_dp_worker {
 	} shm_index[APUS_DP_BITMAPS_MAX];
 };
 
-/** So many quick polls show an event loop. An application that polls until there is no work, and then sleeps, has fewer. */
-#define APUS_DP_LOOP_POLLS 4
-
-/** True if the application is about to poll the worker again. */
-static inline bool apus_dp_worker_is_looping(const struct apus_dp_worker *worker,
-					     struct apus_mono now)
+/** Applies an event of the calling thread to the worker's poller. Under the turn. */
+static APUS_ALWAYS_INLINE void apus_dp_worker_note(struct apus_dp_worker *worker,
+						   enum apus_dp_poller_event event,
+						   struct apus_mono now)
 {
-	return worker->loop.quick_polls >= APUS_DP_LOOP_POLLS &&
-	       now.ns - worker->loop.polled_at.ns < APUS_DP_PACK_NS;
+	worker->poller = apus_dp_poller_after(worker->poller, event,
+					      apus_biased_lock_holder(&worker->turn.lock), now);
+	/* Relaxed: pairs with apus_dp_worker_late_ns(). */
+	atomic_store_explicit(&worker->late_ns, apus_dp_poller_late_ns(&worker->poller),
+			      memory_order_relaxed);
+}
+
+/** When the worker's next poll is late; any thread. */
+static inline int64_t apus_dp_worker_late_ns(const struct apus_dp_worker *worker)
+{
+	/* Relaxed: pairs with apus_dp_worker_note(). A stale value moves one poll. */
+	return atomic_load_explicit(&worker->late_ns, memory_order_relaxed);
 }
 
 /** The list that has the readers' matches with a writer, among others. */

@@ -20,11 +20,51 @@
 #define FLOW_NS  (50 * APUS_NS_PER_MS)
 #define LOAD_MAX (INT64_C(1) << 24)
 
-bool apus_dp_pack_rule(struct apus_dp_pack_facts f)
+/* Within half a send, no answer to the latest write can have come. */
+static bool has_paused(struct apus_dp_pack_facts f)
 {
-	if (f.is_by_poll)
-		return true;
-	return f.gap_ns < f.send_ns && (f.is_in_iteration || f.load >= APUS_DP_PACK_AFTER);
+	return f.gap_ns >= f.send_ns / 2;
+}
+
+static bool is_saturated(struct apus_dp_pack_facts f)
+{
+	return f.load >= APUS_DP_PACK_AFTER && (f.is_own ? f.has_written : !has_paused(f));
+}
+
+APUS_ALWAYS_INLINE bool apus_dp_pack_rule(struct apus_dp_pack_facts f)
+{
+	const bool is_loaded = f.load >= APUS_DP_PACK_AFTER, is_looping = apus_dp_is_loop(f.poller);
+
+	switch (f.call) {
+	case APUS_DP_PACK_WRITE:
+		/* Without the control thread, only a steady flow has a next write to send them. */
+		return f.gap_ns < f.send_ns && !f.is_due &&
+		       (is_loaded || (is_looping && !f.follows_poll)) &&
+		       (!f.is_starving || f.load * f.send_ns > FLOW_NS);
+	case APUS_DP_PACK_WRITE_BY_POLL: return true;
+	case APUS_DP_PACK_POLL: return f.was_saturated && is_saturated(f);
+	case APUS_DP_PACK_IDLE:
+		return !f.is_own || is_looping ||
+		       (is_loaded && !has_paused(f) && f.poller != APUS_DP_WAITER);
+	case APUS_DP_PACK_NO_ANSWER: return !f.is_own || !has_paused(f);
+	default: return !f.is_own;
+	}
+}
+
+static APUS_ALWAYS_INLINE struct apus_dp_pack_facts
+facts_of(const struct apus_dp_worker *w, enum apus_dp_pack_call call, struct apus_mono now)
+{
+	const struct apus_dp_pack *p = &w->pack;
+
+	return (struct apus_dp_pack_facts){.call = call,
+					   .poller = apus_dp_poller_at(&w->poller, now),
+					   .gap_ns = now.ns - p->returned.ns,
+					   .send_ns = p->send_ns,
+					   .load = p->load,
+					   .is_own = p->thread == apus_biased_lock_holder(&w->turn.lock),
+					   .is_due = p->is_holding && !apus_mono_before(now, p->due),
+					   .follows_poll = p->follows_poll,
+					   .was_saturated = p->was_saturated};
 }
 
 int64_t apus_dp_pack_load(struct apus_dp_pack_facts f)
@@ -82,7 +122,8 @@ static void ask_for_watch(struct apus_dp_worker *w, _Atomic int64_t *end_ns, str
 	/* Relaxed, all three: they pair with apus_dp_worker_backstop(), which needs no fence here. */
 	atomic_store_explicit(end_ns, end.ns, memory_order_relaxed);
 	atomic_signal_fence(memory_order_seq_cst);
-	if (atomic_load_explicit(&watch->is_on, memory_order_relaxed))
+	if (atomic_load_explicit(&watch->is_on, memory_order_relaxed) ||
+	    w->poller.kind == APUS_DP_PINNED_LOOP) /* it looks when that loop expires */
 		return;
 	atomic_store_explicit(&watch->is_on, true, memory_order_relaxed); /* relaxed: likewise */
 	apus_dp_worker_wake(w->config.backstop);
@@ -97,12 +138,11 @@ void apus_dp_pack_watch_backlog(struct apus_dp_worker *w, struct apus_mono end)
 		ask_for_watch(w, end_ns, end);
 }
 
-bool apus_dp_pack_lacks_poll(const struct apus_dp_pack_watch *watch, struct apus_mono now)
+bool apus_dp_pack_lacks_poll(const struct apus_dp_worker *w, struct apus_mono now)
 {
-	/* Relaxed, both: they pair with ask_for_watch() and look_at_net(). A stale value moves one poll. */
-	return now.ns < atomic_load_explicit(&watch->backlog_end_ns, memory_order_relaxed) &&
-	       now.ns - atomic_load_explicit(&watch->polled_ns, memory_order_relaxed) >=
-		       APUS_DP_UNPOLLED_NS;
+	/* Relaxed: pairs with ask_for_watch(). A stale value moves one poll. */
+	return now.ns < atomic_load_explicit(&w->pack.watch.backlog_end_ns, memory_order_relaxed) &&
+	       now.ns >= apus_dp_worker_late_ns(w);
 }
 
 static void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
@@ -122,9 +162,8 @@ static void begin_holding(struct apus_dp_worker *w, struct apus_mono now)
 bool apus_dp_pack_holds(struct apus_dp_worker *w, bool is_by_poll, struct apus_mono now)
 {
 	struct apus_dp_pack *p = &w->pack;
-	struct apus_dp_pack_facts f = {now.ns - p->returned.ns, p->send_ns, p->load,
-				       !p->follows_poll && apus_dp_worker_is_looping(w, now),
-				       is_by_poll};
+	struct apus_dp_pack_facts f =
+		facts_of(w, is_by_poll ? APUS_DP_PACK_WRITE_BY_POLL : APUS_DP_PACK_WRITE, now);
 
 	/* A real-time thread loses no time slices, so its pause ends the flow. */
 	p->load = f.load = p->is_starving && f.gap_ns > POLICY_PAUSE_NS ? 0 : apus_dp_pack_load(f);
@@ -133,14 +172,10 @@ bool apus_dp_pack_holds(struct apus_dp_worker *w, bool is_by_poll, struct apus_m
 	p->follows_poll = false;
 	if (!apus_dp_pack_rule(f) || !w->config.coalesces)
 		return false;
-	if (!is_by_poll) {
-		if (p->is_holding && !apus_mono_before(now, p->due))
-			return false;
-		p->is_starving = could_starve(w->config.backstop, now);
-		if (p->is_starving &&
-		    p->load * p->send_ns <= FLOW_NS) /* a flow's next write sends */
-			return false;
-	}
+	/* This fact may cost system calls, so it is found only where it matters. */
+	if (!is_by_poll && (p->is_starving = f.is_starving = could_starve(w->config.backstop, now)) &&
+	    !apus_dp_pack_rule(f))
+		return false;
 	p->thread = apus_thread_id();
 	if (!p->is_holding)
 		begin_holding(w, now);
@@ -179,52 +214,62 @@ void apus_dp_pack_end(struct apus_dp_worker *w, struct apus_mono began)
 		p->send_ns += (MIN(p->returned.ns - began.ns, most_ns) - p->send_ns) / 4;
 }
 
-/* True if the next of a series of quick writes is about to come. No answer to the latest can have come yet. */
-static bool expects_write(const struct apus_dp_pack *p, struct apus_mono now)
+void apus_dp_pack_closed(struct apus_dp_worker *w, bool was_long, struct apus_mono began)
 {
-	return p->load >= APUS_DP_PACK_AFTER && now.ns - p->returned.ns < p->send_ns / 2;
+	if (w->pack.is_holding && w->out.is_urgent)
+		apus_dp_pack_end(w, began);
+	else if (w->pack.is_holding && was_long)
+		w->pack.returned = apus_quick_mono(&w->clock);
+}
+
+void apus_dp_pack_blocked(struct apus_dp_worker *w)
+{
+	w->pack.returned.ns = INT64_MAX;
 }
 
 void apus_dp_pack_poll(struct apus_dp_worker *w, bool has_written, struct apus_mono now)
 {
+	struct apus_dp_pack_facts f = facts_of(w, APUS_DP_PACK_POLL, now);
 	struct apus_dp_pack *p = &w->pack;
-	const bool was_saturated = p->was_saturated;
 
-	p->was_saturated = p->load >= APUS_DP_PACK_AFTER &&
-			   (p->thread == apus_thread_id() ? has_written : expects_write(p, now));
+	f.has_written = has_written;
+	p->was_saturated = is_saturated(f);
 	p->follows_poll = !p->is_holding;
-	if (p->is_holding && !(was_saturated && p->was_saturated))
+	if (p->is_holding && !apus_dp_pack_rule(f))
 		apus_dp_pack_end(w, now);
+}
+
+static APUS_ALWAYS_INLINE void send_unless_held(struct apus_dp_worker *w, enum apus_dp_pack_call call)
+{
+	struct apus_mono now;
+
+	if (!w->pack.is_holding)
+		return;
+	now = apus_quick_mono(&w->clock);
+	if (!apus_dp_pack_rule(facts_of(w, call, now)))
+		apus_dp_pack_send(w, now);
 }
 
 void apus_dp_pack_idle(struct apus_dp_worker *w)
 {
-	struct apus_mono now;
-
-	if (!w->pack.is_holding || w->pack.thread != apus_thread_id())
-		return;
-	now = apus_quick_mono(&w->clock);
-	/* An application that has the worker's descriptor sleeps after an empty poll. */
-	if (w->event_fd >= 0 ||
-	    !(apus_dp_worker_is_looping(w, now) || expects_write(&w->pack, now)))
-		apus_dp_pack_send(w, now);
-}
-
-void apus_dp_pack_await_answer(struct apus_dp_worker *w, struct apus_mono now)
-{
-	struct apus_dp_pack *p = &w->pack;
-
-	/* A loop that has waited for half a send has time to spare, however soon the answer comes. */
-	if (now.ns - p->returned.ns < p->send_ns / 2)
-		return;
-	p->load = 0;
-	if (p->is_holding && p->thread == apus_thread_id())
-		apus_dp_pack_end(w, now);
-	p->follows_poll = !p->is_holding;
+	send_unless_held(w, APUS_DP_PACK_IDLE);
 }
 
 void apus_dp_pack_sleep(struct apus_dp_worker *w)
 {
-	if (w->pack.is_holding && w->pack.thread == apus_thread_id())
-		apus_dp_pack_send(w, apus_quick_mono(&w->clock));
+	send_unless_held(w, APUS_DP_PACK_SLEEP);
+}
+
+void apus_dp_pack_await_answer(struct apus_dp_worker *w, struct apus_mono now)
+{
+	const struct apus_dp_pack_facts f = facts_of(w, APUS_DP_PACK_NO_ANSWER, now);
+	struct apus_dp_pack *p = &w->pack;
+
+	if (p->is_holding && !apus_dp_pack_rule(f))
+		apus_dp_pack_end(w, now);
+	/* A loop that has waited for half a send has time to spare, however soon the answer comes. */
+	if (has_paused(f)) {
+		p->load = 0;
+		p->follows_poll = !p->is_holding;
+	}
 }

@@ -123,7 +123,7 @@ void apus_dp_shm_in_poll(struct apus_dp_worker *worker, struct apus_dp_shm_in *e
 
 void apus_dp_shm_in_keep_polling(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
 {
-	if (worker->shm_dozing)
+	if (worker->is_armed)
 		return;
 	end->polls_from = UINT64_MAX;
 	apus_shm_seat_attend(end->log.at.seat, APUS_SHM_POLLS);
@@ -133,6 +133,5 @@ void apus_dp_shm_in_keep_polling(struct apus_dp_worker *worker, struct apus_dp_s
 void apus_dp_shm_in_resume(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
 {
 	apus_dp_shm_in_poll(worker, end);
-	if (worker->shm_dozing)
-		apus_dp_worker_wake(worker);
+	worker->is_armed = false;
 }

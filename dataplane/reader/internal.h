@@ -14,7 +14,6 @@
 #define APUS_DP_GREET_FIRST_NS (100 * APUS_NS_PER_MS)
 #define APUS_DP_GREET_MAX_NS   (5 * APUS_NS_PER_SEC)
 #define APUS_DP_ACKNACK_BYTES  72
-#define APUS_DP_TAKING_NS      (100 * APUS_NS_PER_US)
 
 /** A hole that a DATA shows is requested after this time if no HEARTBEAT has come. Some writers
  *  heartbeat only every 3 s, and reordering closes most holes sooner. */
@@ -149,9 +148,9 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now);
 void apus_dp_shm_end_taking(struct apus_dp_reader *r);
 
 /** True if the application has taken so lately that it will take again soon. */
-static inline bool apus_dp_reader_keeps_taking(const struct apus_dp_reader *r, struct apus_mono now)
+static inline bool apus_dp_reader_keeps_taking(const struct apus_dp_reader *r)
 {
-	return now.ns - r->logs.tried_at.ns < APUS_DP_TAKING_NS;
+	return !apus_mono_before(r->logs.tried_at, r->worker->poller.since);
 }
 
 /* ---- loss.c: the fast paths ----------------------------------------------------------------- */

@@ -21,7 +21,7 @@ static bool spares_rings(const struct apus_dp_reader *r)
 	const uint32_t enough = (uint32_t)apus_seq_min(h->options.max_samples / 4, ROOM_ENOUGH);
 
 	return h->sample_count + h->withheld_count + enough > h->options.max_samples &&
-	       h->first != APUS_DP_NONE && !r->worker->shm_dozing &&
+	       h->first != APUS_DP_NONE && !r->worker->is_armed &&
 	       !(r->watched.mask & APUS_STATUS_DATA_AVAILABLE);
 }
 

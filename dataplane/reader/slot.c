@@ -142,14 +142,13 @@ void apus_dp_slots_copy_orphans(struct apus_dp_reader *r)
 			r->loans.has_orphans = true;
 }
 
-bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payload_bytes,
-			   struct apus_mono now)
+bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payload_bytes)
 {
 	struct apus_dp_reader *r = s->reader;
 
 	return payload_bytes >= APUS_DP_BORROW_MIN_BYTES && borrowed_from(s->shm) &&
 	       !may_borrow_more(s) && !s->shm->ended && r->inbox.history.first != APUS_DP_NONE &&
-	       apus_dp_shm_in_pushes_back(s->shm) && apus_dp_reader_keeps_taking(r, now);
+	       apus_dp_shm_in_pushes_back(s->shm) && apus_dp_reader_keeps_taking(r);
 }
 
 bool apus_dp_loans_refill(struct apus_dp_reader *r)

@@ -107,8 +107,7 @@ void apus_dp_slot_release_payload(struct apus_dp_reader *r, struct apus_dp_slot 
 void apus_dp_slots_copy_orphans(struct apus_dp_reader *r);
 /** True if a sample should wait in its log rather than be copied: the reader has borrowed all
  *  that it may, and the application is taking. A copy would make a slow reader slower. */
-bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payload_bytes,
-			   struct apus_mono now);
+bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payload_bytes);
 
 static APUS_ALWAYS_INLINE void apus_dp_slot_release(struct apus_dp_reader *r,
 						    struct apus_dp_slot *slot)

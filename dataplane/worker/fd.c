@@ -4,7 +4,7 @@
  * These are datagrams, samples in rings, timers, and what others tell it (a snapshot to adopt, a
  * listener to call).
  *
- * Nothing here runs unless somebody has asked for the descriptor. The timer is armed before the turn is given
+ * A stand-in (sleep.c) uses the timer too. It is armed before the turn is given
  * up, so arming happens in the order of the turns. It may stand for an instant that is too early, never for
  * one that is too late.
  */
@@ -43,7 +43,7 @@ int apus_dp_worker_fd(struct apus_dp_worker *worker)
 	}
 	worker->event_fd = set;
 	worker->timer_fd = timer;
-	worker->timer_due_ns = INT64_MAX;
+	apus_dp_worker_note(worker, APUS_DP_ON_WAIT, (struct apus_mono){0});
 	/* seq_cst: F2's counterpart (watch.h); before the look at what is pending. */
 	atomic_store(&worker->listeners.interest, 1);
 	if (apus_dp_target_is_pending(&worker->listeners))
@@ -51,16 +51,15 @@ int apus_dp_worker_fd(struct apus_dp_worker *worker)
 	return set;
 }
 
-void apus_dp_worker_fd_arm(struct apus_dp_worker *worker)
+void apus_dp_worker_set_timer(struct apus_dp_worker *worker, struct apus_mono next)
 {
-	struct apus_mono next;
 	struct itimerspec at = {{0, 0}, {0, 1}}; /* what is due already: at once; 0 would disarm */
 
-	/* The application may sleep after any turn. */
-	if ((!worker->shm_dozing || worker->stalled || worker->write_rings) &&
-	    !apus_dp_worker_arm_doorbells(worker))
+	/* The descriptor shows work when the call returns, which a timer would not. */
+	if (!next.ns && worker->event_fd >= 0) {
 		apus_dp_worker_wake(worker);
-	next = apus_dp_wheel_next(&worker->wheel);
+		next = apus_dp_wheel_next(&worker->wheel);
+	}
 	if (next.ns >= worker->timer_due_ns)
 		return;
 	worker->timer_due_ns = next.ns;
@@ -70,16 +69,20 @@ void apus_dp_worker_fd_arm(struct apus_dp_worker *worker)
 	timerfd_settime(worker->timer_fd, TFD_TIMER_ABSTIME, &at, NULL);
 }
 
-void apus_dp_worker_fd_lower(struct apus_dp_worker *worker, struct apus_mono now)
+void apus_dp_worker_clear_timer(struct apus_dp_worker *worker)
 {
 	uint64_t count;
 
+	if (APUS_UNCANCELLED(read(worker->timer_fd, &count, sizeof(count))) > 0)
+		worker->timer_due_ns = INT64_MAX; /* armed anew when the turn ends */
+}
+
+void apus_dp_worker_fd_lower(struct apus_dp_worker *worker, struct apus_mono now)
+{
 	apus_biased_lock_drop_bias(&worker->turn.lock); /* the application sleeps next */
 	apus_dp_target_lower(&worker->listeners);
 	if (worker->bells_fd >= 0)
 		apus_shm_bells_silence(worker->bells_fd);
-	if (now.ns < worker->timer_due_ns)
-		return;
-	(void)!APUS_UNCANCELLED(read(worker->timer_fd, &count, sizeof(count)));
-	worker->timer_due_ns = INT64_MAX; /* armed anew when the turn ends */
+	if (now.ns >= worker->timer_due_ns)
+		apus_dp_worker_clear_timer(worker);
 }

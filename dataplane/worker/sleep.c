@@ -6,8 +6,8 @@
  * wake-ups. So an application thread that waits for data sleeps on the worker's inputs (the queue and
  * the doorbells) itself, and receives what arrives. The worker thread sees those inputs only through
  * the *gate*, an epoll set. The stand-in closes the gate before it sleeps and opens it before it
- * returns, so the inputs are never unwatched, and the worker thread does not notice. Timers and
- * listeners stay with the worker thread. A worker has one stand-in at a time.
+ * returns, so the inputs are never unwatched, and the worker thread does not notice. Listeners
+ * stay with the worker thread. So do the timers, unless it is in a listener. A worker has one stand-in at a time.
  */
 #include "dataplane/core/shm_match.h"
 #include "dataplane/worker/sleeper.h"
@@ -17,6 +17,8 @@
 
 #include <poll.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 /* A blocked worker looks around at least this often. */
@@ -46,7 +48,8 @@ static void create_gate(struct apus_dp_worker *w, int queue_fd)
 {
 	int inputs = epoll_create1(EPOLL_CLOEXEC), gate = epoll_create1(EPOLL_CLOEXEC);
 
-	if (add_to(inputs, queue_fd) && (w->bells_fd < 0 || add_to(inputs, w->bells_fd)) &&
+	w->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+	if (w->timer_fd >= 0 && add_to(inputs, queue_fd) && (w->bells_fd < 0 || add_to(inputs, w->bells_fd)) &&
 	    add_to(gate, inputs)) {
 		w->inputs_fd = inputs;
 		w->gate_fd = gate;
@@ -62,13 +65,16 @@ static void create_gate(struct apus_dp_worker *w, int queue_fd)
 static void set_gate(struct apus_dp_worker *w, int stand_in_fd)
 {
 	w->stand_in_fd = stand_in_fd;
+	apus_dp_worker_note(w, stand_in_fd < 0 ? APUS_DP_ON_WAIT_END : APUS_DP_ON_WAIT,
+			    (struct apus_mono){0});
 	apus_dp_worker_set_gate(w, false);
 }
 
-bool apus_dp_worker_arm_doorbells(struct apus_dp_worker *w)
+struct apus_mono apus_dp_worker_arm(struct apus_dp_worker *w)
 {
-	return (!w->shm_index_count || apus_dp_shm_doze(w)) && apus_dp_write_rings_unwatch(w) &&
-	       !apus_dp_stalls_are_answered(w);
+	w->is_armed = (w->is_armed || apus_dp_shm_doze(w)) && apus_dp_write_rings_unwatch(w) &&
+		      !apus_dp_stalls_are_answered(w);
+	return w->is_armed ? apus_dp_wheel_next(&w->wheel) : (struct apus_mono){0};
 }
 
 int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
@@ -80,8 +86,7 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 		[OTHER] = {.fd = worker->config.watch_fd > 0 ? worker->config.watch_fd : -1},
 	};
 	struct apus_mono now = apus_mono_now();
-	const bool is_idle = apus_dp_worker_arm_doorbells(worker); /* it may arm a timer */
-	struct apus_mono next = apus_dp_wheel_next(&worker->wheel);
+	const struct apus_mono next = apus_dp_worker_arm(worker);
 	uint64_t count;
 
 	if (worker->allows_stand_in && worker->gate_fd < 0)
@@ -92,10 +97,9 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 		fds[BELLS].fd = worker->gate_fd;
 		fds[QUEUE].fd = -1;
 	}
-	if (next.ns < until_ns)
-		until_ns = next.ns;
-	if (!is_idle)
-		until_ns = now.ns;
+	until_ns = MAX(MIN(until_ns, next.ns), now.ns);
+	apus_dp_worker_note(worker, APUS_DP_ON_REST, now);
+	apus_dp_jitter_rest(&worker->counters.jitter);
 	worker->net_looked.ns = 0; /* the network may be what ends the sleep */
 	apus_dp_worker_wake_sleepers(worker);
 	/* W1: seq_cst, pairs with W2. It is set under the lock, so a thread that arms an earlier timer
@@ -117,8 +121,10 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 /* Receives what woke the stand-in. Returns true if the worker thread can sleep on. */
 static bool receive(struct apus_dp_worker *w, const struct pollfd fds[FD_COUNT])
 {
-	if (!fds[BELLS].revents && !fds[QUEUE].revents)
+	if (!fds[BELLS].revents && !fds[QUEUE].revents && !fds[OTHER].revents)
 		return true;
+	if (fds[OTHER].revents)
+		apus_dp_worker_clear_timer(w);
 	if (fds[BELLS].revents)
 		apus_shm_bells_silence(w->bells_fd);
 	for (int i = 0; i < STAND_IN_POLLS; i++) {
@@ -127,8 +133,7 @@ static bool receive(struct apus_dp_worker *w, const struct pollfd fds[FD_COUNT])
 		w->net_looked.ns = fds[QUEUE].revents ? 0 : now.ns;
 		if (apus_dp_worker_poll(w, now) == 0) {
 			w->net_looked.ns = 0;
-			return apus_dp_queue_fd(w->config.queue) >= 0 &&
-			       apus_dp_worker_arm_doorbells(w);
+			return apus_dp_queue_fd(w->config.queue) >= 0;
 		}
 	}
 	w->net_looked.ns = 0;
@@ -140,12 +145,10 @@ static bool receive(struct apus_dp_worker *w, const struct pollfd fds[FD_COUNT])
 static bool receive_fragments(struct apus_dp_worker *w, const struct pollfd fds[FD_COUNT])
 {
 	if (!w->is_amid_sample || !w->allows_stand_in || !fds[QUEUE].revents || fds[OWN].revents ||
-	    fds[BELLS].revents)
+	    fds[BELLS].revents || fds[OTHER].revents)
 		return false;
 	w->net_looked.ns = 0;
 	(void)apus_dp_worker_poll(w, apus_mono_now());
-	if (!apus_dp_worker_arm_doorbells(w))
-		apus_dp_worker_wake(w);
 	return true;
 }
 
@@ -178,6 +181,7 @@ void apus_dp_worker_wait(struct apus_dp_worker *worker, int fd, struct apus_mono
 		set_gate(worker, fd);
 		fds[BELLS].fd = worker->bells_fd;
 		fds[QUEUE].fd = apus_dp_queue_fd(worker->config.queue);
+		fds[OTHER].fd = worker->timer_fd;
 	}
 	do {
 		apus_dp_worker_end_turn(worker);

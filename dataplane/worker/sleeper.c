@@ -14,10 +14,6 @@
 #define SPIN_POLLS 64
 /* A DPDK port raises no interrupt, and a process can run out of descriptors. */
 #define BLIND_NS (100 * APUS_NS_PER_US)
-/* Each poll by another thread lets sleepers ignore the inputs for this long, up to a limit. A thread
- * that polls in a loop thus keeps the worker to itself. */
-#define TRUST_PER_POLL_NS (10 * APUS_NS_PER_US)
-#define TRUST_MAX_NS      (25 * APUS_NS_PER_MS)
 /* The control thread leaves the sleepers to the lock's holder for at most this long. */
 #define ANNOUNCE_NS (5 * APUS_NS_PER_MS)
 
@@ -35,7 +31,7 @@ static bool has_reason(const struct apus_dp_sleeper *s)
 
 	if (w->is_ending || (s->wait && s->wait->seen != summary_of(s->wait)))
 		return true;
-	return s->drives && (w->poller.polls >= SPIN_POLLS || !apus_dp_worker_arm_doorbells(w) ||
+	return s->drives && (apus_dp_is_loop(w->poller.kind) || !w->is_armed ||
 			     apus_mono_before(apus_dp_wheel_next(&w->wheel), s->until));
 }
 
@@ -72,21 +68,9 @@ struct apus_mono apus_dp_worker_announce(struct apus_dp_worker *worker, struct a
 
 /* --- driven workers -------------------------------------------------------------------------- */
 
-static bool is_polled_by_another(const struct apus_dp_worker *w, struct apus_mono now)
+static struct apus_mono patience_of(const struct apus_dp_worker *w, struct apus_mono now)
 {
-	return apus_mono_before(now, w->poller.trusted_until) &&
-	       w->poller.thread != apus_thread_id();
-}
-
-static void renew_trust(struct apus_dp_worker *w)
-{
-	const int64_t ns = w->poller.polls * TRUST_PER_POLL_NS;
-	const struct apus_mono until =
-		apus_mono_add(apus_mono_now(), ns < TRUST_MAX_NS ? ns : TRUST_MAX_NS);
-
-	w->poller.polls = 0;
-	if (apus_mono_before(w->poller.trusted_until, until))
-		w->poller.trusted_until = until;
+	return apus_dp_poller_patience(&w->poller, apus_thread_id(), now);
 }
 
 bool apus_dp_worker_spin(struct apus_dp_worker *worker)
@@ -94,7 +78,7 @@ bool apus_dp_worker_spin(struct apus_dp_worker *worker)
 	for (int i = 0; i < SPIN_POLLS && !worker->spawned; i++) {
 		const struct apus_mono now = apus_quick_mono(&worker->clock);
 
-		if (is_polled_by_another(worker, now) ||
+		if (apus_mono_before(now, patience_of(worker, now)) ||
 		    apus_biased_lock_is_wanted(&worker->turn.lock))
 			break;
 		if (apus_dp_worker_poll(worker, now) > 0)
@@ -115,6 +99,7 @@ static void begin_driving(struct apus_dp_sleeper *s, struct pollfd fds[APUS_DP_S
 	struct apus_dp_worker *w = s->worker;
 
 	s->drives = true;
+	apus_dp_worker_note(w, APUS_DP_ON_WAIT, now);
 	fds[0].fd = w->bells_fd;
 	if (w->bells_fd >= 0)
 		apus_shm_bells_silence(w->bells_fd);
@@ -124,22 +109,17 @@ static void begin_driving(struct apus_dp_sleeper *s, struct pollfd fds[APUS_DP_S
 		wake_by(s, apus_mono_add(now, BLIND_NS));
 	/* A queue's descriptor is only reliable after a receive that found nothing. */
 	w->net_looked.ns = 0;
-	if (apus_dp_worker_poll(w, now) > 0 || !apus_dp_worker_arm_doorbells(w)) {
-		s->until = now;
-		s->is_woken = true;
-	}
-	wake_by(s, apus_dp_wheel_next(&w->wheel));
+	wake_by(s, apus_dp_worker_poll(w, now) > 0 ? now : apus_dp_worker_arm(w));
+	s->is_woken = !apus_mono_before(now, s->until);
 }
 
 static void end_driving(struct apus_dp_worker *w)
 {
 	struct apus_dp_queue *q = w->config.queue;
-	bool is_watched = w->event_fd >= 0;
 
 	w->net_looked.ns = 0;
-	for (const struct apus_dp_sleeper *s = w->sleepers; s; s = s->next)
-		is_watched |= s->drives;
-	if (!is_watched && q->ops->end_fd)
+	apus_dp_worker_note(w, APUS_DP_ON_WAIT_END, (struct apus_mono){0});
+	if (!w->poller.waiter_count && q->ops->end_fd)
 		q->ops->end_fd(q);
 }
 
@@ -157,8 +137,8 @@ void apus_dp_sleeper_begin(struct apus_dp_sleeper *s, struct pollfd fds_out[APUS
 		wake_by(s, apus_mono_add(now, BLIND_NS));
 	if (s->wait && s->wait->writer)
 		apus_dp_writer_stall(s->wait->writer, now);
-	if (is_polled_by_another(w, now))
-		wake_by(s, w->poller.trusted_until);
+	if (apus_mono_before(now, patience_of(w, now)))
+		wake_by(s, patience_of(w, now));
 	else if (!w->spawned && !(s->wait && s->wait->never_polls))
 		begin_driving(s, fds_out, now);
 	s->next = w->sleepers;
@@ -177,8 +157,6 @@ void apus_dp_sleeper_end(struct apus_dp_sleeper *s)
 	*link = s->next;
 	/* Seq_cst: it may repeat the Z1 of another sleeper. */
 	atomic_store(&w->has_sleepers, w->sleepers != NULL);
-	if (w->poller.polls)
-		renew_trust(w);
 	if (s->drives)
 		end_driving(w);
 }

@@ -70,13 +70,4 @@ void apus_dp_poll_until(struct pollfd *fds, nfds_t count, struct apus_mono until
 /** Wakes the sleepers that have a reason to go on. */
 void apus_dp_worker_wake_sleepers(struct apus_dp_worker *worker);
 
-/** Notes a poll by the application, to which sleepers then leave the worker. */
-static inline void apus_dp_worker_note_poll(struct apus_dp_worker *worker)
-{
-	if (APUS_LIKELY(!worker->sleepers))
-		return;
-	worker->poller.thread = apus_thread_id();
-	worker->poller.polls++;
-}
-
 #endif

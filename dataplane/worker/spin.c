@@ -16,10 +16,13 @@ static void poll_once(struct apus_dp_worker *worker, struct apus_dp_reader *read
 {
 	if (reader)
 		apus_dp_reader_fetch(reader);
-	if (worker->spawned)
-		apus_dp_shm_receive(worker, now);
-	else
+	if (!worker->spawned) {
 		worker->has_untold_work |= apus_dp_worker_poll(worker, now) > 0;
+		return;
+	}
+	apus_dp_worker_note(worker, APUS_DP_ON_SPIN, now);
+	worker->is_armed = false;
+	apus_dp_shm_receive(worker, now);
 }
 
 bool apus_dp_worker_spin_for(struct apus_dp_worker *worker, struct apus_dp_spin *spin,
@@ -36,6 +39,8 @@ bool apus_dp_worker_spin_for(struct apus_dp_worker *worker, struct apus_dp_spin 
 		return false;
 	apus_dp_pack_sleep(worker);
 	apus_dp_shm_wake(worker);
+	if (worker->spawned)
+		apus_dp_worker_note(worker, APUS_DP_ON_SPIN, now);
 	do {
 		/* Other threads get the lock between any two polls. */
 		apus_dp_worker_end_turn(worker);
@@ -52,10 +57,7 @@ bool apus_dp_worker_spin_for(struct apus_dp_worker *worker, struct apus_dp_spin 
 		is_answered = has_come(reader, delivered, target);
 	} while (!is_answered && apus_mono_before(now, until));
 	apus_dp_spin_note(spin, is_answered && apus_mono_before(now, until));
-	/* The caller may never return, so the doorbells must wake a worker thread that sleeps. Relaxed: that thread
-	 * stores its time under the lock, and polls after it has cleared the time. */
-	if (atomic_load_explicit(&worker->sleep_until_ns, memory_order_relaxed) &&
-	    !apus_dp_shm_doze(worker))
-		apus_dp_worker_wake(worker);
+	if (worker->spawned)
+		apus_dp_worker_note(worker, APUS_DP_ON_SPIN_END, now);
 	return is_answered;
 }

@@ -5,8 +5,6 @@
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/writer.h"
 
-/* The control thread takes over after one to two such periods without a poll. */
-#define BACKSTOP_NS (25 * APUS_NS_PER_MS)
 /* So many polls of an empty ring cost about as much as dropping and queueing it. */
 #define EMPTY_POLLS 64
 
@@ -65,24 +63,20 @@ void apus_dp_write_rings_flush(struct apus_dp_worker *worker)
 		apus_dp_write_ring_flush(worker, ring);
 }
 
-static bool set_watched(struct apus_dp_worker *worker)
+static bool set_watcher(struct apus_dp_worker *worker, uint32_t thread)
 {
-	/* Seq_cst, both: they pair with Q4. The load keeps the line in the writers' caches. */
-	return atomic_load(&worker->ring_watch.state) != APUS_DP_WATCHED &&
-	       atomic_exchange(&worker->ring_watch.state, APUS_DP_WATCHED) == APUS_DP_UNWATCHED;
+	/* Seq_cst: pairs with Q4. The load keeps the line in the writers' caches. */
+	return apus_dp_write_rings_watcher(worker) != thread &&
+	       atomic_exchange(&worker->ring_watcher, thread) == 0;
 }
 
 bool apus_dp_write_rings_watch(struct apus_dp_worker *worker)
 {
-	_Atomic uint32_t *thread = &worker->ring_watch.thread;
-
-	/* Relaxed, both: a hint for a write that finds its ring full. */
-	if (atomic_load_explicit(thread, memory_order_relaxed) != apus_thread_id())
-		atomic_store_explicit(thread, apus_thread_id(), memory_order_relaxed);
-	return set_watched(worker);
+	return set_watcher(worker, worker->poller.owner);
 }
 
-bool apus_dp_write_rings_can_resume(const struct apus_dp_worker *worker)
+/* True if a history that had no room may have some now. */
+static bool can_resume(const struct apus_dp_worker *worker)
 {
 	for (const struct apus_dp_watch *w = worker->busy_rings.ready_first; w; w = w->ready_next) {
 		const struct apus_dp_write_ring *r = w->owner;
@@ -95,8 +89,7 @@ bool apus_dp_write_rings_can_resume(const struct apus_dp_worker *worker)
 
 bool apus_dp_write_rings_unwatch(struct apus_dp_worker *worker)
 {
-	/* Q3: seq_cst, pairs with Q4. */
-	atomic_store(&worker->ring_watch.state, APUS_DP_UNWATCHED);
+	(void)set_watcher(worker, 0); /* Q3 */
 	collect(worker);
 	for (const struct apus_dp_watch *w = worker->busy_rings.ready_first; w; w = w->ready_next) {
 		struct apus_dp_write_ring *ring = w->owner;
@@ -106,7 +99,7 @@ bool apus_dp_write_rings_unwatch(struct apus_dp_worker *worker)
 		if (ring->is_blocked && !ring->writer->stall.period_ns)
 			apus_dp_writer_stall(ring->writer, apus_mono_now());
 	}
-	return !apus_dp_write_rings_can_resume(worker);
+	return !can_resume(worker);
 }
 
 void apus_dp_write_ring_alert(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring)
@@ -115,28 +108,7 @@ void apus_dp_write_ring_alert(struct apus_dp_worker *worker, struct apus_dp_writ
 		apus_dp_worker_take_turn(worker);
 		apus_dp_write_ring_flush(worker, ring);
 		apus_dp_worker_end_turn(worker);
-	} else if (set_watched(worker)) {
+	} else if (set_watcher(worker, UINT32_MAX)) { /* later writes need not ring again */
 		apus_dp_worker_wake(worker);
 	}
-}
-
-struct apus_mono apus_dp_write_rings_backstop(struct apus_dp_worker *worker, struct apus_mono now)
-{
-	const struct apus_mono never = {INT64_MAX};
-	uint32_t state = APUS_DP_WATCHED;
-
-	/* Seq_cst: pairs with the exchange in set_watched(). */
-	if (worker->spawned || atomic_load(&worker->ring_watch.state) == APUS_DP_UNWATCHED)
-		return never;
-	if (apus_mono_before(now, worker->ring_watch.due))
-		return worker->ring_watch.due;
-	worker->ring_watch.due = apus_mono_add(now, BACKSTOP_NS);
-	/* Seq_cst: as above. */
-	if (atomic_compare_exchange_strong(&worker->ring_watch.state, &state, APUS_DP_UNCHECKED))
-		return worker->ring_watch.due;
-	apus_dp_worker_take_turn(worker);
-	if (!apus_dp_write_rings_unwatch(worker))
-		apus_dp_write_rings_flush(worker);
-	apus_dp_worker_end_turn(worker);
-	return never;
 }

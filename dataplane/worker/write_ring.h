@@ -18,12 +18,6 @@
 
 #include "dataplane/core/context.h"
 
-enum apus_dp_ring_watch {
-	APUS_DP_UNWATCHED, /* the thread sleeps, or the application does not poll in a loop */
-	APUS_DP_WATCHED,
-	APUS_DP_UNCHECKED, /* a driven worker has not been polled since the control thread's check */
-};
-
 struct apus_dp_write_ring {
 	/* Constant. */
 	uint8_t *memory;
@@ -72,9 +66,13 @@ static inline bool apus_dp_write_ring_is_empty(const struct apus_dp_write_ring *
 
 /** Wakes the worker's thread, or drains the ring in place of a driven worker. No lock held. */
 void apus_dp_write_ring_alert(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring);
-/** Takes over from an application that has stopped polling a driven worker. Returns when to call it
- *  again. For the control thread, which holds no worker lock. */
-struct apus_mono apus_dp_write_rings_backstop(struct apus_dp_worker *worker, struct apus_mono now);
+
+/** The thread that will drain the rings, or 0 if the worker's poller sleeps or is no pinned loop. Any thread. */
+static inline uint32_t apus_dp_write_rings_watcher(const struct apus_dp_worker *worker)
+{
+	/* Q4: seq_cst, pairs with Q3. */
+	return atomic_load(&worker->ring_watcher);
+}
 
 /* The rest needs the worker lock. */
 
@@ -84,11 +82,9 @@ int apus_dp_write_rings_poll(struct apus_dp_worker *worker, struct apus_mono now
 void apus_dp_write_ring_flush(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring);
 /** The same for all rings. */
 void apus_dp_write_rings_flush(struct apus_dp_worker *worker);
-/** The caller will poll again soon. Returns true if the rings were unwatched. */
+/** The owner of the worker's poller will drain the rings. Returns true if the rings were unwatched. */
 bool apus_dp_write_rings_watch(struct apus_dp_worker *worker);
 /** The caller is about to sleep. Returns false if a ring has work. */
 bool apus_dp_write_rings_unwatch(struct apus_dp_worker *worker);
-/** True if a history that had no room may have some now. */
-bool apus_dp_write_rings_can_resume(const struct apus_dp_worker *worker);
 
 #endif

@@ -193,7 +193,7 @@ static int prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 		apus_counter_add(&w->counters.refused_full, !change->is_retry);
 		apus_dp_writer_ask_now(w, now);
 		if (w->routes.network_count)
-			w->worker->pack.returned.ns = INT64_MAX;
+			apus_dp_pack_blocked(w->worker);
 		return APUS_EAGAIN;
 	}
 	w->credit.largest_bytes = MAX(w->credit.largest_bytes, change->payload_bytes);

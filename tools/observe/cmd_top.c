@@ -119,6 +119,16 @@ static void print_path(const struct apus_stats_row *row, char path)
 		       path_value(row, path, "first"), path_value(row, path, "missed"));
 }
 
+static void print_jitter(const struct apus_stats_row *row)
+{
+	const uint64_t gap_ns = row_value(row, "worker.longest_gap_ns"),
+		       poll_ns = row_value(row, "worker.longest_poll_ns");
+
+	if (gap_ns + poll_ns)
+		printf("longest gap between polls %.1f us, longest poll %.1f us\n", (double)gap_ns / 1e3,
+		       (double)poll_ns / 1e3);
+}
+
 static void print_row(const struct subject *all, const struct subject *s,
 		      const struct survey_row *r, int width)
 {
@@ -148,6 +158,7 @@ static void print_row(const struct subject *all, const struct subject *s,
 		       row_value(row, "status.deadline_missed"), row_value(row, "status.not_alive"),
 		       row->problem);
 	putchar('\n');
+	print_jitter(row);
 	print_path(row, '1');
 	print_path(row, '2');
 }
@@ -243,6 +254,8 @@ const struct command cmd_top = {
 	"  reject     samples that a reader has refused; writes that found the history full\n"
 	"  missed     missed deadlines\n"
 	"  dead       matched writers whose lease has expired\n"
+	"Below a participant are the longest gap between a worker's polls and its longest poll, in the\n"
+	"last 5 to 10 s of polling; see docs/operate/tuning.md.\n"
 	"Below each endpoint are its matches: \"behind\" counts a reader's unacknowledged samples, and\n"
 	"\"losses\" the expiries of a writer's lease. A reader on the network also shows its path, and\n"
 	"what limits the feed; see docs/operate/monitoring.md.\n",

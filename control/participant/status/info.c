@@ -561,9 +561,24 @@ int apus_store_set_counter(struct apus_participant *participant, enum apus_store
 	if (!participant || (size_t)counter >= sizeof(participant->store_counters) / sizeof(*c))
 		return apus_fail_argument();
 	c = &participant->store_counters[counter];
-	apus_counter_add(c, value - apus_counter_get(c));
+	apus_counter_set(c, value);
 	apus_counter_add(&participant->store_updates, 1);
 	return 0;
+}
+
+static int report_jitter(const struct apus_participant *p, visit_fn *visit, void *user)
+{
+	struct apus_stat gap = {"worker.longest_gap_ns"}, poll = {"worker.longest_poll_ns"};
+
+	for (uint32_t i = 0; i < p->worker_count; i++) {
+		const struct apus_dp_jitter *j = &p->workers[i]->counters.jitter;
+
+		gap.value = MAX(gap.value, apus_counter_get(&j->gap.shown_ns));
+		poll.value = MAX(poll.value, apus_counter_get(&j->poll.shown_ns));
+	}
+	visit(&gap, user);
+	visit(&poll, user);
+	return 2;
 }
 
 int apus_visit_stats(struct apus_participant *participant,
@@ -591,6 +606,7 @@ int apus_visit_stats(struct apus_participant *participant,
 	}
 	apus_counter_add(&kernel.overflows, apus_dp_queue_overflows(p->control->config.queue));
 	n = REPORT(worker_counters, workers, p->worker_count + 1);
+	n += report_jitter(p, visit, user);
 	n += REPORT(queue_counters, queues, p->worker_count + 1);
 	n += REPORT(kernel_counters, &one, 1);
 	one = apus_ctl_graph_counters(p->graph);

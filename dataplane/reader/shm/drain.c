@@ -226,7 +226,7 @@ static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s, uint64_
 	end->log.broken = lone.sample.seq <= end->last || !(lone.sample.payload || lone.run.marks);
 	if (end->log.broken ||
 	    (is_in_slot && s->reliable &&
-	     apus_dp_lent_may_wait(s, lone.sample.payload_bytes, reception->now)))
+	     apus_dp_lent_may_wait(s, lone.sample.payload_bytes)))
 		return false;
 	if (!admit(s, flags, &lone, reception, &is_borrowed) && s->reliable) {
 		stall(s);

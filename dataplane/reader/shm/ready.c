@@ -18,14 +18,11 @@
 /* A log stays in the list if it has records twice within BUSY_ROUNDS, until QUIET_ROUNDS have none. */
 #define BUSY_ROUNDS  128
 #define QUIET_ROUNDS 384
-/* A reader says that it polls after so many records without arming, or so many polls without a sleep. */
+/* A reader says that it polls after so many records without arming, or if its poller never sleeps. */
 #define POLLING_RECORDS 1024
-#define POLLING_POLLS   4096
 /* When it arms again, it polls on for far longer than a store stays in a store buffer. */
 #define UNSURE_NS (200 * APUS_NS_PER_US)
-/* A log is left to the takes for this long after the last of them. A sleeping thread polls twice in that time. */
-#define LEFT_NS (5 * UNSURE_NS / 2)
-/* That thread arms a log again that has had no record for this long, and so sleeps undisturbed. */
+/* A sleeping thread arms a log again that was left, and has had no record for this long, and so sleeps undisturbed. */
 #define SILENT_NS APUS_NS_PER_MS
 
 /* ---- arming --------------------------------------------------------------------------------- */
@@ -77,8 +74,6 @@ static struct apus_dp_shm_in **unlist(struct apus_dp_shm_in **link, struct apus_
 
 bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 {
-	worker->shm_dozing = false;
-	worker->shm_polls = 0;
 	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
 		end->is_left &= worker->spawned;
 		if (end->is_left)
@@ -90,7 +85,6 @@ bool apus_dp_shm_doze(struct apus_dp_worker *worker)
 	for (uint32_t i = 0; i < worker->shm_index_count; i++)
 		if (!apus_shm_ready_doze(worker->shm_index[i].shared))
 			return false;
-	worker->shm_dozing = worker->shm_index_count > 0;
 	return true;
 }
 
@@ -98,7 +92,7 @@ void apus_dp_shm_wake(struct apus_dp_worker *worker)
 {
 	struct apus_dp_shm_in *end = worker->shm_latest;
 
-	worker->shm_dozing = false;
+	worker->is_armed = false;
 	if (end && !end->is_polled && !end->is_stalled) {
 		apus_shm_seat_attend(end->log.at.seat, APUS_SHM_AWAKE);
 		end->active_round = worker->shm_round;
@@ -112,15 +106,12 @@ void apus_dp_shm_wake(struct apus_dp_worker *worker)
 void apus_dp_shm_end_taking(struct apus_dp_reader *r)
 {
 	struct apus_dp_shm_in *end = r->logs.next;
-	bool was_left = false;
 
 	r->logs.tried_at.ns = 0;
 	for (uint32_t left = r->logs.count; left > 0; left--, end = end->next_of_reader) {
-		was_left |= end->is_left;
+		r->worker->is_armed &= !end->is_left;
 		end->is_left = false;
 	}
-	if (was_left && r->worker->spawned && r->worker->shm_dozing && !apus_dp_shm_doze(r->worker))
-		apus_dp_worker_wake(r->worker);
 }
 
 /* ---- polling -------------------------------------------------------------------------------- */
@@ -132,18 +123,16 @@ static bool may_keep_backlog(const struct apus_dp_shm_in *end, struct apus_mono 
 	const struct apus_dp_reader *r = end->state->reader;
 
 	return (r->plan.is_queue || (r->worker->spawned && r->inbox.history.options.keep_all)) &&
-	       apus_dp_reader_keeps_taking(r, now) &&
-	       now.ns - end->received_at.ns < APUS_DP_TAKING_NS && end->state->reliable &&
+	       now.ns - end->received_at.ns < APUS_DP_LATE_NS && end->state->reliable &&
 	       apus_dp_shm_in_pushes_back(end);
 }
 
-/* `previous` is the time of the poll before this one. */
 static bool is_left_to_takes(const struct apus_dp_worker *worker, const struct apus_dp_shm_in *end,
-			     bool has_records, struct apus_mono previous, struct apus_mono now)
+			     bool has_records, struct apus_mono now)
 {
 	const struct apus_dp_reader *r = end->state->reader;
 
-	if (now.ns - r->logs.tried_at.ns >= LEFT_NS || !r->plan.may_leave ||
+	if (!apus_dp_reader_keeps_taking(r) || !r->plan.may_leave ||
 	    r->watched.mask & APUS_STATUS_DATA_AVAILABLE || r->events.interest ||
 	    worker->event_fd >= 0 || (worker->spawned && r->alarm.wanted))
 		return false;
@@ -155,7 +144,7 @@ static bool is_left_to_takes(const struct apus_dp_worker *worker, const struct a
 	     apus_shm_log_exceeds(&end->log, APUS_WIRE_RUN_MAX)))
 		return false;
 	if (!worker->spawned)
-		return !apus_mono_before(r->logs.tried_at, previous);
+		return true;
 	/* A take that has been quicker than the doorbell shows a loop that does not sleep. */
 	return (end->is_left || (apus_dp_worker_thread && !has_records)) &&
 	       now.ns - end->received_at.ns < SILENT_NS;
@@ -201,11 +190,9 @@ static bool is_busy(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
 
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 {
-	const struct apus_mono previous = worker->shm_polled_at;
-	const bool never_sleeps = ++worker->shm_polls > POLLING_POLLS;
+	const bool never_sleeps = worker->poller.streak == APUS_DP_STREAK_MAX;
 	int work = 0;
 
-	worker->shm_polled_at = now;
 	apus_dp_shm_list_ready(worker, now);
 	for (struct apus_dp_shm_in **link = &worker->shm_polled, *end; (end = *link);) {
 		const bool has_records = apus_shm_log_exceeds(&end->log, 0);
@@ -222,7 +209,7 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 		apus_dp_log_rouse(end);
 		if (has_records)
 			apus_dp_log_prefetch_next(end);
-		end->is_left = is_left_to_takes(worker, end, has_records, previous, now);
+		end->is_left = is_left_to_takes(worker, end, has_records, now);
 		/* A worker's thread that went on polling would only compete with the takes for the lock. */
 		if (has_records)
 			work += end->is_left ? !worker->spawned : poll_log(end, now);
@@ -260,7 +247,7 @@ static void join(struct apus_dp_reader_state *s)
 	worker->has_shared = true;
 	/* The writer may have set the bit already, when it named no match. */
 	(void)apus_shm_ready_set(b->shared, end->ready_bit);
-	apus_dp_worker_wake(worker);
+	worker->is_armed = false;
 }
 
 /* A killed writer may have appended a record without setting the bit. */

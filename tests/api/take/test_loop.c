@@ -59,7 +59,7 @@ static int poll_after(struct apus_dp_worker *worker, int64_t gap_ns)
 	int work;
 
 	apus_dp_worker_take_data_turn(worker);
-	work = apus_dp_worker_poll_in_loop(worker, apus_mono_add(worker->loop.polled_at, gap_ns));
+	work = apus_dp_worker_poll_in_loop(worker, apus_mono_add(worker->poller.polled_at, gap_ns));
 	apus_dp_worker_end_turn(worker);
 	return work;
 }
@@ -230,16 +230,16 @@ static void a_log_that_was_left_wakes_a_loop_that_goes_to_sleep(void **state)
 	assert_int_equal(poll(&event, 1, 0), 1);
 }
 
-/* The test cannot keep the writes within the loop's time, so it moves the latest poll into the future. */
+/* The test cannot keep the writes within the loop's time, so it moves the expiry into the future. */
 static void a_poll_closes_the_batches_of_a_loop(void **state)
 {
-	struct apus_dp_loop *loop = &w->worker->loop;
+	struct apus_dp_poller *poller = &w->worker->poller;
 
 	(void)state;
-	for (int i = 0; i < APUS_DP_LOOP_POLLS; i++)
+	for (int i = 0; i < APUS_DP_LOOP_STREAK; i++)
 		poll_after(w->worker, 1);
-	assert_true(apus_dp_worker_is_looping(w->worker, loop->polled_at));
-	loop->polled_at.ns += 60 * SEC;
+	assert_int_equal(apus_dp_poller_at(poller, poller->polled_at), APUS_DP_LOOP);
+	poller->until.ns += 60 * SEC;
 	assert_int_equal(apus_write(w, &(struct tick){KEYS}), 0);
 	assert_int_equal(w->dp->batch.count, 1);
 	assert_int_equal(w->dp->cache.keys.count, KEYS);
@@ -254,8 +254,8 @@ static void a_poll_closes_the_batches_of_a_loop(void **state)
 static void a_loop_that_stops_polling_hides_nothing(void **state)
 {
 	(void)state;
-	w->worker->loop =
-		(struct apus_dp_loop){{apus_mono_now().ns + 60 * SEC}, APUS_DP_LOOP_POLLS};
+	w->worker->poller.kind = APUS_DP_LOOP;
+	w->worker->poller.until = apus_mono_add(apus_mono_now(), 60 * SEC);
 	assert_int_equal(apus_write(w, &(struct tick){KEYS}), 0);
 	assert_int_equal(take_ticks(1), 1);
 	assert_int_equal(apus_writer_wait_acked(w, 60 * SEC), 0);

@@ -23,3 +23,5 @@ test('api-threads-bias', executable('test_bias', 'test_bias.c',
   dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 240)
 test('api-threads-large-write', executable('test_large_write', 'test_large_write.c',
   dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)
+test('api-threads-pollers', executable('test_pollers', 'test_pollers.c',
+  dependencies: [apus_internal_dep, cmocka]), suite: ['unit', 'stress'], timeout: 120)

@@ -173,7 +173,7 @@ static void others_receive_the_answers_for_a_backlog(void **state)
 		/* Seq_cst, all: no other thread uses the watch. */
 		assert_true(watch->is_on && watch->backlog_end_ns > 0);
 		watch->backlog_end_ns = INT64_MAX;
-		watch->polled_ns = 0;
+		w->late_ns = 0;
 		w->spawned = true;
 		if (by_write)
 			assert_int_equal(

@@ -18,32 +18,62 @@ static struct apus_reader *reader;
 static struct apus_dp_worker *worker;
 static uint32_t written;
 
-static void the_rule_has_three_lines(void **state)
+#define CALL(name) .call = APUS_DP_PACK_##name, .send_ns = SEND_NS
+
+static void the_rule_covers_every_call(void **state)
 {
 	static const struct {
-		struct apus_dp_pack_facts facts; /* gap, send, load, in an iteration, by poll */
 		bool is_held;
-		int64_t next_load;
+		struct apus_dp_pack_facts facts;
 	} rows[] = {
-		{{SEC, SEND_NS, 0, false, false}, false, 0},
-		{{SEND_NS, SEND_NS, 3, true, false}, false, 2},
-		{{10 * SEND_NS, SEND_NS, 5000, false, false}, false, 4990},
-		{{SEC, SEND_NS, 1000000, false, false}, false, 0},
-		{{100, 0, 0, true, false}, false, 0}, /* before the first send */
-		{{SEND_NS - 1, SEND_NS, 0, true, false}, true, 1},
-		{{0, SEND_NS, 5000, true, false}, true, 5001},
-		{{SEC, SEND_NS, 0, false, true}, true, 0},
-		{{100, 0, 0, true, true}, true, 0},
-		{{100, SEND_NS, 15, false, false}, false, 16},
-		{{100, SEND_NS, 16, false, false}, true, 17},
-		{{1 - INT64_MAX, SEND_NS, 16, false, false}, true, 17}, /* it had no room */
+		{false, {CALL(WRITE), .gap_ns = SEC}},
+		{false, {CALL(WRITE), .poller = APUS_DP_LOOP, .gap_ns = SEND_NS, .load = 3}},
+		{false, {APUS_DP_PACK_WRITE, APUS_DP_LOOP, 100}}, /* before the first send */
+		{true, {CALL(WRITE), .poller = APUS_DP_LOOP, .gap_ns = SEND_NS - 1}},
+		{false, {CALL(WRITE), .poller = APUS_DP_LOOP, .follows_poll = true}},
+		{false, {CALL(WRITE), .poller = APUS_DP_THREAD, .load = 15}},
+		{true, {CALL(WRITE), .poller = APUS_DP_THREAD, .load = 16}},
+		{true, {CALL(WRITE), .gap_ns = 1 - INT64_MAX, .load = 16}}, /* it had no room */
+		{false, {CALL(WRITE), .load = 16, .is_due = true}},
+		{false, {CALL(WRITE), .load = 12500, .is_starving = true}},
+		{true, {CALL(WRITE), .load = 12501, .is_starving = true}},
+		{true, {CALL(WRITE_BY_POLL), .gap_ns = SEC, .is_due = true, .is_starving = true}},
+		{false, {CALL(POLL), .load = 16, .is_own = true, .has_written = true}},
+		{true, {CALL(POLL), .load = 16, .is_own = true, .has_written = true, .was_saturated = true}},
+		{false, {CALL(POLL), .load = 15, .is_own = true, .has_written = true, .was_saturated = true}},
+		{false, {CALL(POLL), .load = 16, .is_own = true, .was_saturated = true}},
+		{true, {CALL(POLL), .load = 16, .was_saturated = true}},
+		{false, {CALL(POLL), .load = 16, .gap_ns = SEND_NS / 2, .was_saturated = true}},
+		{true, {CALL(IDLE), .gap_ns = SEC}},
+		{false, {CALL(IDLE), .is_own = true}},
+		{true, {CALL(IDLE), .is_own = true, .poller = APUS_DP_PINNED_LOOP, .gap_ns = SEC}},
+		{true, {CALL(IDLE), .is_own = true, .load = 16}},
+		{false, {CALL(IDLE), .is_own = true, .load = 16, .gap_ns = SEND_NS / 2}},
+		{false, {CALL(IDLE), .is_own = true, .load = 16, .poller = APUS_DP_WAITER}},
+		{true, {CALL(NO_ANSWER), .is_own = true, .gap_ns = SEND_NS / 2 - 1}},
+		{false, {CALL(NO_ANSWER), .is_own = true, .gap_ns = SEND_NS / 2}},
+		{true, {CALL(NO_ANSWER), .gap_ns = SEC}},
+		{false, {CALL(SLEEP), .is_own = true, .poller = APUS_DP_LOOP, .load = 5000}},
+		{true, {CALL(SLEEP)}},
 	};
 
 	(void)state;
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++) {
-		assert_int_equal(apus_dp_pack_rule(rows[i].facts), rows[i].is_held);
-		assert_int_equal(apus_dp_pack_load(rows[i].facts), rows[i].next_load);
-	}
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++)
+		if (apus_dp_pack_rule(rows[i].facts) != rows[i].is_held)
+			fail_msg("row %zu", i);
+}
+
+static void pauses_lower_the_load(void **state)
+{
+	static const int64_t rows[][3] = {/* gap, load, next load */
+					  {SEC, 0, 0},        {SEND_NS, 3, 2},     {10 * SEND_NS, 5000, 4990},
+					  {SEC, 1000000, 0},  {SEND_NS - 1, 0, 1}, {1 - INT64_MAX, 16, 17}};
+
+	(void)state;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++)
+		assert_int_equal(apus_dp_pack_load((struct apus_dp_pack_facts){
+					 CALL(WRITE), .gap_ns = rows[i][0], .load = rows[i][1]}),
+				 rows[i][2]);
 }
 
 /* The participant's lock keeps its control thread from sending. */
@@ -65,7 +95,7 @@ static int close_loop(void **state)
 	struct tick tick;
 
 	(void)state;
-	worker->loop = (struct apus_dp_loop){0};
+	worker->poller = (struct apus_dp_poller){0};
 	worker->pack.send_ns = 0;
 	pthread_mutex_unlock(&p.w->lock);
 	for (uint32_t next = 0; next < written; route_poll(&p)) {
@@ -79,8 +109,10 @@ static int close_loop(void **state)
 
 static void hurry(void)
 {
-	worker->loop.polled_at = worker->pack.due = apus_mono_add(apus_mono_now(), 60 * SEC);
-	worker->loop.quick_polls = APUS_DP_LOOP_POLLS;
+	worker->pack.due = apus_mono_add(apus_mono_now(), 60 * SEC);
+	worker->poller.polled_at = worker->poller.until = worker->pack.due;
+	worker->poller.streak = APUS_DP_LOOP_STREAK;
+	worker->poller.kind = MAX(worker->poller.kind, APUS_DP_LOOP);
 	worker->pack.send_ns = 60 * SEC;
 }
 
@@ -162,7 +194,7 @@ static void a_saturated_loop_fills_its_datagrams(void **state)
 		apus_dp_worker_end_turn(worker);
 		assert_true(worker->pack.is_holding);
 	}
-	worker->loop.has_written = false;
+	worker->batches.has_grown = false;
 	assert_true(poll_once() > 0 && !worker->pack.is_holding);
 }
 
@@ -206,7 +238,8 @@ static void the_wait_for_another_thread_is_a_pause(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_rule_has_three_lines),
+		cmocka_unit_test(the_rule_covers_every_call),
+		cmocka_unit_test(pauses_lower_the_load),
 		cmocka_unit_test_teardown(a_burst_takes_two_sends, close_loop),
 		cmocka_unit_test_teardown(quick_round_trips_are_not_held, close_loop),
 		cmocka_unit_test_teardown(the_wait_for_an_answer_ends_a_burst, close_loop),

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : [
+  'jitter',
+  'poller',
   'slip',
   'deadlines',
   'status',

@@ -311,7 +311,7 @@ static void test_goes_on_when_pruned(void **state)
  * taking those before it: not for ever, not if there is none, and not if its copy is cheap. */
 static void test_waits_while_others_are_taken(void **state)
 {
-	struct apus_mono now, soon, late;
+	struct apus_mono now;
 	struct apus_dp_reader_state *s;
 	struct fixture f;
 	int32_t next = 1;
@@ -323,22 +323,22 @@ static void test_waits_while_others_are_taken(void **state)
 	assert_int_equal(wire_write(&f.p, &f.e, "RED", 1, APUS_ALIVE), 0);
 	wire_run(&f.p, APUS_NS_PER_MS);
 	now = f.p.now;
-	soon = apus_mono_add(now, 100 * APUS_NS_PER_US - 1);
-	late = apus_mono_add(now, 100 * APUS_NS_PER_US);
+	f.e.reader->worker->poller.since = now;
 	f.e.reader->config.lent_max = 2 * f.in.lend_max; /* its own places are never short here */
 	/* Relaxed: one thread. */
 	atomic_store_explicit(&f.in.lent, f.in.lend_max, memory_order_relaxed);
-	assert_false(apus_dp_lent_may_wait(s, 512, now)); /* nobody takes */
+	assert_false(apus_dp_lent_may_wait(s, 512)); /* nobody takes */
 	f.e.reader->logs.tried_at = now;
-	assert_true(apus_dp_lent_may_wait(s, 512, now));
-	assert_true(apus_dp_lent_may_wait(s, 512, soon));
-	assert_false(apus_dp_lent_may_wait(s, 512, late));
-	assert_false(apus_dp_lent_may_wait(s, 511, soon));
+	assert_true(apus_dp_lent_may_wait(s, 512));
+	f.e.reader->logs.tried_at.ns--;
+	assert_false(apus_dp_lent_may_wait(s, 512)); /* the takes have stopped */
+	f.e.reader->logs.tried_at = now;
+	assert_false(apus_dp_lent_may_wait(s, 511));
 	atomic_store_explicit(&f.in.lent, f.in.lend_max - 1, memory_order_relaxed);
-	assert_false(apus_dp_lent_may_wait(s, 512, soon));
+	assert_false(apus_dp_lent_may_wait(s, 512));
 	atomic_store_explicit(&f.in.lent, f.in.lend_max, memory_order_relaxed);
 	assert_int_equal(take(&f, 1, &next), 1);
-	assert_false(apus_dp_lent_may_wait(s, 512, soon)); /* there is none before it */
+	assert_false(apus_dp_lent_may_wait(s, 512)); /* there is none before it */
 	atomic_store_explicit(&f.in.lent, 0, memory_order_relaxed);
 	f.e.reader->config.lent_max = 0; /* as it was allocated for */
 	end(&f);
