@@ -247,6 +247,7 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_turn(struct apus_reader *r)
 {
 	apus_dp_worker_take_data_turn(r->worker);
 	apus_dp_reader_show(r);
+	apus_dp_reader_find_noted(r->dp);
 }
 
 /** Reads the clock only if the time matters to an access. Under the worker lock. */

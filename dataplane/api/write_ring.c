@@ -252,7 +252,8 @@ int apus_dp_enqueue(struct apus_writer *w, const void *sample, const void *paylo
 	int rc = 0;
 
 	/* While no thread polls a driven worker, the caller has to send anyway, and then it can pack. */
-	if ((!sample && !payload) || (APUS_UNLIKELY(!apus_dp_write_rings_watcher(w->worker)) && !w->worker->spawned))
+	if ((!sample && !payload) ||
+	    (APUS_UNLIKELY(!apus_dp_write_rings_watcher(w->worker)) && !w->worker->spawned))
 		return make_way(w, deadline);
 	apus_prefetch_owned(&ring->tail, 1);
 	/* Relaxed: see note_refusal(). */

@@ -17,6 +17,7 @@
 #include "dataplane/core/heard.h"
 #include "dataplane/core/jitter.h"
 #include "dataplane/io/transport.h"
+#include "dataplane/core/noted.h"
 #include "dataplane/core/out.h"
 #include "dataplane/core/pack.h"
 #include "dataplane/core/poller.h"
@@ -169,15 +170,15 @@ struct apus_dp_worker {
 	/* What each turn looks at when it begins and ends: one line, with the start of `config`. */
 	/* Readers with an acknowledgement to send at the end of the burst. */
 	struct apus_dp_reader_state *ack_list;
-	_Atomic int64_t sleep_until_ns; /* of its thread; 0 = awake; W1 */
-	_Atomic uint32_t pulse_head;    /* of `pulses`: consumer; under the turn */
-	_Atomic uint32_t pulse_tail;    /* producer; under control's lock */
+	_Atomic int64_t sleep_until_ns;   /* of its thread; 0 = awake; W1 */
+	_Atomic uint32_t pulse_head;      /* of `pulses`: consumer; under the turn */
+	_Atomic uint32_t pulse_tail;      /* producer; under control's lock */
 	struct apus_dp_sleeper *sleepers; /* worker/sleeper.h */
 	struct apus_dp_open_batches batches;
 	struct apus_dp_poller poller;
 	_Atomic int64_t late_ns; /* apus_dp_poller_late_ns(), for threads without the lock */
 	bool is_armed; /* work from other threads and processes rings a doorbell; see apus_dp_worker_arm() */
-	int event_fd;  /* of a driven worker (worker/fd.c); -1: nobody has asked for it */
+	int event_fd; /* of a driven worker (worker/fd.c); -1: nobody has asked for it */
 
 	struct apus_dp_worker_config config;
 	struct apus_dp_news news_readers, news_writers;
@@ -192,6 +193,7 @@ struct apus_dp_worker {
 	struct apus_dp_out out;
 	struct apus_dp_worker_counters counters;
 	struct apus_dp_heard heard;
+	struct apus_dp_noted noted;
 	int rx_burst; /* datagrams to take at once, by the size and work of the latest */
 
 	/* A take has received for other readers: who visits those when a poll finds work must

@@ -56,15 +56,16 @@ facts_of(const struct apus_dp_worker *w, enum apus_dp_pack_call call, struct apu
 {
 	const struct apus_dp_pack *p = &w->pack;
 
-	return (struct apus_dp_pack_facts){.call = call,
-					   .poller = apus_dp_poller_at(&w->poller, now),
-					   .gap_ns = now.ns - p->returned.ns,
-					   .send_ns = p->send_ns,
-					   .load = p->load,
-					   .is_own = p->thread == apus_biased_lock_holder(&w->turn.lock),
-					   .is_due = p->is_holding && !apus_mono_before(now, p->due),
-					   .follows_poll = p->follows_poll,
-					   .was_saturated = p->was_saturated};
+	return (struct apus_dp_pack_facts){
+		.call = call,
+		.poller = apus_dp_poller_at(&w->poller, now),
+		.gap_ns = now.ns - p->returned.ns,
+		.send_ns = p->send_ns,
+		.load = p->load,
+		.is_own = p->thread == apus_biased_lock_holder(&w->turn.lock),
+		.is_due = p->is_holding && !apus_mono_before(now, p->due),
+		.follows_poll = p->follows_poll,
+		.was_saturated = p->was_saturated};
 }
 
 int64_t apus_dp_pack_load(struct apus_dp_pack_facts f)
@@ -173,7 +174,8 @@ bool apus_dp_pack_holds(struct apus_dp_worker *w, bool is_by_poll, struct apus_m
 	if (!apus_dp_pack_rule(f) || !w->config.coalesces)
 		return false;
 	/* This fact may cost system calls, so it is found only where it matters. */
-	if (!is_by_poll && (p->is_starving = f.is_starving = could_starve(w->config.backstop, now)) &&
+	if (!is_by_poll &&
+	    (p->is_starving = f.is_starving = could_starve(w->config.backstop, now)) &&
 	    !apus_dp_pack_rule(f))
 		return false;
 	p->thread = apus_thread_id();
@@ -239,7 +241,8 @@ void apus_dp_pack_poll(struct apus_dp_worker *w, bool has_written, struct apus_m
 		apus_dp_pack_end(w, now);
 }
 
-static APUS_ALWAYS_INLINE void send_unless_held(struct apus_dp_worker *w, enum apus_dp_pack_call call)
+static APUS_ALWAYS_INLINE void send_unless_held(struct apus_dp_worker *w,
+						enum apus_dp_pack_call call)
 {
 	struct apus_mono now;
 

@@ -26,8 +26,8 @@ enum apus_dp_pack_call {
 	APUS_DP_PACK_WRITE_BY_POLL, /**< by the thread of a pinned loop */
 	APUS_DP_PACK_POLL,          /**< the application begins a poll */
 	APUS_DP_PACK_IDLE,          /**< a poll or a take has found nothing */
-	APUS_DP_PACK_NO_ANSWER,     /**< a take has polled a queue in memory itself, and found nothing */
-	APUS_DP_PACK_SLEEP,         /**< the caller is about to sleep */
+	APUS_DP_PACK_NO_ANSWER, /**< a take has polled a queue in memory itself, and found nothing */
+	APUS_DP_PACK_SLEEP,     /**< the caller is about to sleep */
 };
 
 struct apus_dp_pack_facts {
@@ -67,9 +67,9 @@ struct apus_dp_pack {
 	struct apus_mono due; /* when the held samples must leave */
 	int64_t send_ns;      /* what the send of one sample takes */
 	int64_t load;
-	uint32_t thread;  /* that has written the latest held sample */
-	bool is_holding;  /* samples wait until `due` */
-	bool has_several; /* more than one sample will leave */
+	uint32_t thread;                               /* that has written the latest held sample */
+	bool is_holding;                               /* samples wait until `due` */
+	bool has_several;                              /* more than one sample will leave */
 	bool is_starving, follows_poll, was_saturated; /* as in the latest facts */
 	struct apus_dp_timer timer;
 	struct apus_dp_pack_watch watch;

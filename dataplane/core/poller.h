@@ -25,10 +25,10 @@
 
 enum apus_dp_poller_kind {
 	APUS_DP_NOBODY,
-	APUS_DP_THREAD,      /**< the worker's own, awake or asleep */
-	APUS_DP_WAITER,      /**< a thread that sleeps on the worker's inputs or on its descriptor */
-	APUS_DP_SPINNER,     /**< a wait that polls shared memory in place of the worker's thread */
-	APUS_DP_LOOP,        /**< the application, which polls in quick succession */
+	APUS_DP_THREAD,  /**< the worker's own, awake or asleep */
+	APUS_DP_WAITER,  /**< a thread that sleeps on the worker's inputs or on its descriptor */
+	APUS_DP_SPINNER, /**< a wait that polls shared memory in place of the worker's thread */
+	APUS_DP_LOOP,    /**< the application, which polls in quick succession */
 	APUS_DP_PINNED_LOOP, /**< the application, which has taken on the sending too: `send.thread = worker` */
 };
 
@@ -39,10 +39,10 @@ enum apus_dp_poller_event {
 	APUS_DP_ON_GUEST_POLL, /**< by a thread that may never come back */
 	APUS_DP_ON_SPIN,
 	APUS_DP_ON_SPIN_END,
-	APUS_DP_ON_WAIT,     /**< a waiter begins, or the application asks for the descriptor */
+	APUS_DP_ON_WAIT, /**< a waiter begins, or the application asks for the descriptor */
 	APUS_DP_ON_WAIT_END,
 	APUS_DP_ON_LISTENER, /**< the worker's thread is about to call listeners */
-	APUS_DP_ON_REST,     /**< that thread goes to sleep, or the control thread finds a loop expired */
+	APUS_DP_ON_REST, /**< that thread goes to sleep, or the control thread finds a loop expired */
 };
 
 struct apus_dp_poller {
@@ -62,10 +62,9 @@ static APUS_ALWAYS_INLINE bool apus_dp_is_loop(enum apus_dp_poller_kind kind)
 }
 
 /** The state after an event of `thread`. A pure function. Only polls and spins use the time. */
-static APUS_ALWAYS_INLINE struct apus_dp_poller apus_dp_poller_after(struct apus_dp_poller p,
-								     enum apus_dp_poller_event event,
-								     uint32_t thread,
-								     struct apus_mono now)
+static APUS_ALWAYS_INLINE struct apus_dp_poller
+apus_dp_poller_after(struct apus_dp_poller p, enum apus_dp_poller_event event, uint32_t thread,
+		     struct apus_mono now)
 {
 	const bool is_pinned = event == APUS_DP_ON_PINNED_POLL;
 	const uint16_t longer = p.streak + (p.streak < APUS_DP_STREAK_MAX);
@@ -73,7 +72,9 @@ static APUS_ALWAYS_INLINE struct apus_dp_poller apus_dp_poller_after(struct apus
 	p.has_thread |= event == APUS_DP_ON_THREAD_POLL;
 	/* An application that polls the worker itself takes between any two polls. */
 	if (event <= APUS_DP_ON_SPIN)
-		p.since.ns = p.has_thread || now.ns - p.polled_at.ns > APUS_DP_LATE_NS ? now.ns - APUS_DP_LATE_NS : p.polled_at.ns;
+		p.since.ns = p.has_thread || now.ns - p.polled_at.ns > APUS_DP_LATE_NS
+				     ? now.ns - APUS_DP_LATE_NS
+				     : p.polled_at.ns;
 	if (event < APUS_DP_ON_SPIN)
 		p.polled_at = now;
 	switch (event) {
@@ -115,7 +116,8 @@ static APUS_ALWAYS_INLINE struct apus_dp_poller apus_dp_poller_after(struct apus
 static APUS_ALWAYS_INLINE enum apus_dp_poller_kind apus_dp_poller_at(const struct apus_dp_poller *p,
 								     struct apus_mono now)
 {
-	return apus_dp_is_loop(p->kind) && !apus_mono_before(now, p->until) ? APUS_DP_NOBODY : p->kind;
+	return apus_dp_is_loop(p->kind) && !apus_mono_before(now, p->until) ? APUS_DP_NOBODY
+									    : p->kind;
 }
 
 /** When the next poll is late, so that a write or the control thread steps in. */

@@ -27,8 +27,10 @@ static void append(struct apus_dp_target *t, struct apus_dp_watch *w)
 
 bool apus_dp_target_collect(struct apus_dp_target *target)
 {
-	/* L3: seq_cst, pairs with F1. */
-	struct apus_dp_watch *w = atomic_exchange(&target->pending, NULL), *oldest = NULL;
+	/* L3: seq_cst, both; they pair with F1. */
+	struct apus_dp_watch *w =
+		atomic_load(&target->pending) ? atomic_exchange(&target->pending, NULL) : NULL;
+	struct apus_dp_watch *oldest = NULL;
 	bool any = w != NULL;
 
 	while (w) { /* newest first: turn it round */

@@ -43,7 +43,7 @@ struct apus_dp_subflow {
 	uint64_t sent_samples, asked_samples;
 	uint64_t room_end; /* the readers can store samples until sent_samples gets here */
 	int32_t priority;
-	bool has_credit;    /* only its path and its readers' room can hold it up; writer/send/send.c */
+	bool has_credit; /* only its path and its readers' room can hold it up; writer/send/send.c */
 	bool is_behind;
 	bool is_rushed;     /* its backlog is a burst that the history is about to replace */
 	bool has_tail;      /* no HEARTBEAT has followed the latest data, sent or rejected */

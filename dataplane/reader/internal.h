@@ -153,6 +153,16 @@ static inline bool apus_dp_reader_keeps_taking(const struct apus_dp_reader *r)
 	return !apus_mono_before(r->logs.tried_at, r->worker->poller.since);
 }
 
+/** take/noted.c: applies and empties a worker's notes (core/noted.h). Needs the worker lock. */
+void apus_dp_noted_apply(struct apus_dp_noted *noted);
+
+/** Precedes whatever shows or changes the reader's instances. Needs the worker lock. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_find_noted(struct apus_dp_reader *r)
+{
+	if (APUS_UNLIKELY(r->noted_count))
+		apus_dp_noted_apply(&r->worker->noted);
+}
+
 /* ---- loss.c: the fast paths ----------------------------------------------------------------- */
 
 /** Books samples that no other writer or store can supply. Only loss.c and durable/ call it. */

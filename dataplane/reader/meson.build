@@ -40,6 +40,7 @@ dataplane_sources += files(
   'take/access.c',
   'take/direct.c',
   'take/logs.c',
+  'take/noted.c',
   'take/values.c',
   'window/best_effort.c',
   'window/ranges.c',

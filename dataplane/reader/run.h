@@ -23,7 +23,7 @@ struct apus_dp_sample_run {
 	const struct apus_wire_sample *samples;
 	struct apus_dp_slot *const *slots; /* hold the payloads; NULL: those are yet to be copied */
 	const struct apus_dp_lookup *lookups; /* NULL: those stages are yet to be done */
-	uint32_t count;                    /* 1 … APUS_WIRE_RUN_MAX */
+	uint32_t count;                       /* 1 … APUS_WIRE_RUN_MAX */
 	/* What the samples share, as in struct apus_dp_arrival. */
 	uint8_t change, filter_word;
 	bool has_data;

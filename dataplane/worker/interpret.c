@@ -474,12 +474,14 @@ static void count_unused(const struct context *c, struct apus_counter *counter, 
 
 /* The runs of a part go through the stages of reader/lookup.h together, so that their cache misses overlap. */
 struct stages {
-	struct apus_dp_reader_state *found[APUS_WIRE_PART_RUNS]; /* the first state of each run's writer */
+	struct apus_dp_reader_state
+		*found[APUS_WIRE_PART_RUNS]; /* the first state of each run's writer */
 	struct staged {
 		const struct apus_wire_run *run; /* NULL: the end */
 		struct apus_dp_reader_state *state;
 		struct apus_dp_lookup *lookups;
-	} items[2 * APUS_WIRE_PART_RUNS + 1]; /* by run; what does not fit looks its keys up later */
+	} items[2 * APUS_WIRE_PART_RUNS +
+		1]; /* by run; what does not fit looks its keys up later */
 	struct apus_dp_lookup lookups[2 * APUS_WIRE_RUN_MAX];
 };
 
@@ -539,8 +541,8 @@ static APUS_ALWAYS_INLINE bool on_part(struct context *c, const struct apus_wire
 		c->found = stages.found[i];
 		while (items->run && items->run < run)
 			items++;
-		if (c->pass &&
-		    !is_due_at(c, (struct subject){writer, reader, run->next}, offset + run->offset)) {
+		if (c->pass && !is_due_at(c, (struct subject){writer, reader, run->next},
+					  offset + run->offset)) {
 			if (c->pass->waits_for)
 				return false;
 			continue;
@@ -552,8 +554,8 @@ static APUS_ALWAYS_INLINE bool on_part(struct context *c, const struct apus_wire
 
 			while (own->run == run && own->state != s)
 				own++;
-			apus_dp_reader_run(s, run, own->run == run ? own->lookups : NULL, &c->origin,
-					   c->now);
+			apus_dp_reader_run(s, run, own->run == run ? own->lookups : NULL,
+					   &c->origin, c->now);
 		}
 	}
 	return true;
@@ -753,7 +755,7 @@ static int next_burst(const struct apus_dp_worker *w, int n, bool was_busy, uint
 }
 
 void apus_dp_worker_interpret_burst(struct apus_dp_worker *w, const struct apus_dp_rx *rx, int n,
-			    bool was_busy, struct apus_mono now)
+				    bool was_busy, struct apus_mono now)
 {
 	struct apus_dp_queue *q = w->config.queue;
 	const uint64_t before = apus_counter_get(&w->counters.rx_submessages);

@@ -49,8 +49,8 @@ static void create_gate(struct apus_dp_worker *w, int queue_fd)
 	int inputs = epoll_create1(EPOLL_CLOEXEC), gate = epoll_create1(EPOLL_CLOEXEC);
 
 	w->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
-	if (w->timer_fd >= 0 && add_to(inputs, queue_fd) && (w->bells_fd < 0 || add_to(inputs, w->bells_fd)) &&
-	    add_to(gate, inputs)) {
+	if (w->timer_fd >= 0 && add_to(inputs, queue_fd) &&
+	    (w->bells_fd < 0 || add_to(inputs, w->bells_fd)) && add_to(gate, inputs)) {
 		w->inputs_fd = inputs;
 		w->gate_fd = gate;
 		return;

@@ -8,13 +8,6 @@
 /* So many polls of an empty ring cost about as much as dropping and queueing it. */
 #define EMPTY_POLLS 64
 
-static void collect(struct apus_dp_worker *worker)
-{
-	/* Seq_cst: pairs with F1 of watch.h, and takes the place of Q2 for a ring that is not polled. */
-	if (atomic_load(&worker->busy_rings.pending))
-		apus_dp_target_collect(&worker->busy_rings);
-}
-
 /* Returns true if polls need no longer visit a ring that has been found empty. */
 static bool try_drop(struct apus_dp_write_ring *ring)
 {
@@ -30,7 +23,7 @@ int apus_dp_write_rings_poll(struct apus_dp_worker *worker, struct apus_mono now
 	struct apus_dp_target *busy = &worker->busy_rings;
 	int count = 0;
 
-	collect(worker);
+	apus_dp_target_collect(busy); /* takes the place of Q2 for a ring that is not polled */
 	for (struct apus_dp_watch *last = busy->ready_last, *watch = NULL; watch != last;) {
 		struct apus_dp_write_ring *ring = (watch = apus_dp_target_next(busy))->owner;
 
@@ -90,7 +83,7 @@ static bool can_resume(const struct apus_dp_worker *worker)
 bool apus_dp_write_rings_unwatch(struct apus_dp_worker *worker)
 {
 	(void)set_watcher(worker, 0); /* Q3 */
-	collect(worker);
+	apus_dp_target_collect(&worker->busy_rings);
 	for (const struct apus_dp_watch *w = worker->busy_rings.ready_first; w; w = w->ready_next) {
 		struct apus_dp_write_ring *ring = w->owner;
 

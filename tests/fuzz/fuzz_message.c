@@ -267,11 +267,14 @@ static void check_run(const struct apus_wire_message *m, const struct apus_wire_
 	for (uint32_t k = 0; k < run->count; k++) {
 		const struct apus_wire_sample *s = &run->samples[k];
 
-		require(s->seq >= (k ? s[-1].seq + 1 : run->next) && apus_wire_time_holds(s->timestamp));
+		require(s->seq >= (k ? s[-1].seq + 1 : run->next) &&
+			apus_wire_time_holds(s->timestamp));
 		require_inside(m, s->payload, s->payload_bytes);
-		again(m, &(struct apus_wire_submessage){APUS_WIRE_DATA, .data = record_data(run, k)});
+		again(m,
+		      &(struct apus_wire_submessage){APUS_WIRE_DATA, .data = record_data(run, k)});
 		if (s->skip)
-			again(m, &(struct apus_wire_submessage){APUS_WIRE_GAP, .gap = record_gap(run, k)});
+			again(m, &(struct apus_wire_submessage){APUS_WIRE_GAP,
+								.gap = record_gap(run, k)});
 	}
 }
 

@@ -68,7 +68,8 @@ static size_t payload_offset(const struct submessage *s)
 /* Returns the bytes of the samples in a run. Prints the DATAs and GAPs that it stands for, if asked. */
 static int64_t read_run(const struct submessage *s, bool prints, size_t *end_out)
 {
-	int64_t seq = s->head ? field(s, s->head + 2, 2) << 32 | field(s, s->head + 12, 4) : seq_at(s, 12);
+	int64_t seq = s->head ? field(s, s->head + 2, 2) << 32 | field(s, s->head + 12, 4)
+			      : seq_at(s, 12);
 	size_t at = s->records;
 	int64_t sum = 0;
 

@@ -125,8 +125,8 @@ static void print_jitter(const struct apus_stats_row *row)
 		       poll_ns = row_value(row, "worker.longest_poll_ns");
 
 	if (gap_ns + poll_ns)
-		printf("longest gap between polls %.1f us, longest poll %.1f us\n", (double)gap_ns / 1e3,
-		       (double)poll_ns / 1e3);
+		printf("longest gap between polls %.1f us, longest poll %.1f us\n",
+		       (double)gap_ns / 1e3, (double)poll_ns / 1e3);
 }
 
 static void print_row(const struct subject *all, const struct subject *s,

@@ -30,12 +30,12 @@
 #include "wire/bytes.h"
 #include "wire/rtps/message.h"
 
-#define APUS_WIRE_BURST_MARKER       0x0000a180u
-#define APUS_WIRE_RECORD_BYTES_MAX   4092u
-#define APUS_WIRE_RECORD_LONG_SKIP   15u
-#define APUS_WIRE_RECORD_LONG_STEP   INT16_MIN
-#define APUS_WIRE_HEAD_BYTES         16 /* up to the inline QoS */
-#define APUS_WIRE_HEAD_HAS_QOS       0x400u
+#define APUS_WIRE_BURST_MARKER     0x0000a180u
+#define APUS_WIRE_RECORD_BYTES_MAX 4092u
+#define APUS_WIRE_RECORD_LONG_SKIP 15u
+#define APUS_WIRE_RECORD_LONG_STEP INT16_MIN
+#define APUS_WIRE_HEAD_BYTES       16 /* up to the inline QoS */
+#define APUS_WIRE_HEAD_HAS_QOS     0x400u
 
 enum apus_wire_skip {
 	APUS_WIRE_SKIP_NO_GAP,   /**< they are merely not in this run */

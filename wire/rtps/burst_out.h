@@ -12,7 +12,7 @@
 struct apus_wire_burst_out {
 	uint8_t *head, *end;
 	const uint8_t *limit;
-	apus_seq last; /* of the open run */
+	apus_seq last;              /* of the open run */
 	struct apus_wall timestamp; /* of the last sample */
 };
 
@@ -98,7 +98,8 @@ static APUS_ALWAYS_INLINE bool apus_wire_burst_add(struct apus_wire_burst_out *b
 			return false;
 		word |= (skipped ? (uint32_t)skip << 10 : 0) |
 			(is_long_skip ? APUS_WIRE_RECORD_LONG_SKIP : (uint32_t)skipped) << 12 |
-			(is_long_step ? (uint32_t)APUS_WIRE_RECORD_LONG_STEP : (uint32_t)step_ns) << 16;
+			(is_long_step ? (uint32_t)APUS_WIRE_RECORD_LONG_STEP : (uint32_t)step_ns)
+				<< 16;
 		/* The next part overwrites a word that is not needed. */
 		apus_wire_store_u32le(at, (uint32_t)skipped);
 		at += is_long_skip ? 4 : 0;

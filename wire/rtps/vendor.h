@@ -33,8 +33,9 @@ enum apus_wire_feature {
 };
 
 /** The features of this release. */
-#define APUS_WIRE_FEATURES \
-	((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_HUGE_LOGS | APUS_WIRE_FEATURE_BURSTS | APUS_WIRE_FEATURE_SHARED_BURSTS)
+#define APUS_WIRE_FEATURES                                                  \
+	((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_HUGE_LOGS | \
+	 APUS_WIRE_FEATURE_BURSTS | APUS_WIRE_FEATURE_SHARED_BURSTS)
 
 /** True for Apus 0.7 or later. Any other peer is offered no extension. A client of a Discovery Server
  *  announces no version. */

@@ -95,6 +95,8 @@ struct apus_waitset {
 	uint32_t fork_count;
 	bool fd_used;
 	bool waiting; /* a thread is in apus_waitset_wait() */
+	_Atomic bool
+		is_quiet; /* the latest wait has ended with no condition true, and has no descriptor to lower */
 };
 
 /* --- conditions ----------------------------------------------------------------------------------- */
@@ -281,7 +283,9 @@ static bool has_samples(struct apus_condition *c)
 	bool has;
 
 	apus_dp_worker_take_data_turn(r->worker);
-	has = c->takes_any && !r->worker->spawned && apus_dp_reader_has_sample_in_log(r->dp);
+	has = c->takes_any && !r->worker->spawned &&
+	      (r->dp->logs.is_announced ? apus_dp_reader_has_records(r->dp)
+					: apus_dp_reader_has_sample_in_log(r->dp));
 	if (!has) {
 		apus_dp_reader_show(r);
 		has = !apus_dp_reader_is_idle(r->dp, &(struct apus_mono){0}) &&
@@ -876,13 +880,21 @@ int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **cond
 		return APUS_EDEADLK;
 	if (timeout_ns)
 		pthread_testcancel();
+	/* Acquire: pairs with the release below. A wait that has collected the pending watches has cleared it before. */
+	if (!timeout_ns && !apus_dp_target_is_pending(&waitset->target) &&
+	    atomic_load_explicit(&waitset->is_quiet, memory_order_acquire))
+		return APUS_ETIMEDOUT;
 	pthread_mutex_lock(&waitset->lock);
 	if (waitset->waiting) {
 		pthread_mutex_unlock(&waitset->lock);
 		return APUS_EAGAIN;
 	}
 	waitset->waiting = true;
+	/* Release, both: they pair with the acquire above. */
+	atomic_store_explicit(&waitset->is_quiet, false, memory_order_release);
 	count = wait_locked(waitset, conditions_out, max, timeout_ns);
+	atomic_store_explicit(&waitset->is_quiet, !count && !waitset->fd_used,
+			      memory_order_release);
 	waitset->waiting = false;
 	pthread_mutex_unlock(&waitset->lock);
 	return count ? (int)count : APUS_ETIMEDOUT;

@@ -154,8 +154,9 @@ struct apus_dpdk_queue {
 
 	/* Sleeping; the owner's but for `armed`. The two are in set_fd, or -1. */
 	int event_fd, timer_fd;
-	_Atomic uint32_t armed;  /* A1: somebody sleeps, or is about to, until event_fd is raised */
-	_Atomic uint32_t raised; /* A2: the writes to event_fd, done or begun, that have not been read */
+	_Atomic uint32_t armed; /* A1: somebody sleeps, or is about to, until event_fd is raised */
+	_Atomic uint32_t
+		raised; /* A2: the writes to event_fd, done or begun, that have not been read */
 	struct apus_mono timer_due;
 	int64_t period_ns; /* that ends then */
 	bool is_patient;

@@ -443,7 +443,8 @@ static inline uint32_t run_length(const struct apus_dp_reader_state *s,
 		end = apus_seq_min(end, s->net.tallies.next.end);
 	if (APUS_UNLIKELY(watched > first))
 		end = apus_seq_min(end, watched);
-	if (records->skips && (records->head.reader.value || !ignores_shared_gap(s, first + 1, true)))
+	if (records->skips &&
+	    (records->head.reader.value || !ignores_shared_gap(s, first + 1, true)))
 		crossed = 1u << APUS_WIRE_SKIP_FILTERED;
 	if (APUS_LIKELY(samples[records->count - 1].seq < end && !(records->skips & ~crossed)))
 		return records->count - from;

@@ -59,6 +59,7 @@ void apus_dp_shm_take_bits(struct apus_dp_worker *worker, struct apus_dp_shm_bit
 {
 	uint64_t words = apus_shm_ready_take(&b->shared->summary) & ~APUS_SHM_ASLEEP;
 
+	worker->is_armed = false;
 	for (; words; words &= words - 1) {
 		const int word = __builtin_ctzll(words);
 		uint64_t bits = apus_shm_ready_take(&b->shared->words[word]);

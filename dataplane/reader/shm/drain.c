@@ -225,8 +225,7 @@ static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s, uint64_
 	describe(s, flags, &lone, &marks);
 	end->log.broken = lone.sample.seq <= end->last || !(lone.sample.payload || lone.run.marks);
 	if (end->log.broken ||
-	    (is_in_slot && s->reliable &&
-	     apus_dp_lent_may_wait(s, lone.sample.payload_bytes)))
+	    (is_in_slot && s->reliable && apus_dp_lent_may_wait(s, lone.sample.payload_bytes)))
 		return false;
 	if (!admit(s, flags, &lone, reception, &is_borrowed) && s->reliable) {
 		stall(s);

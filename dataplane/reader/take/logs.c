@@ -46,6 +46,15 @@ static bool may_go_direct(const struct apus_dp_reader *r, const struct apus_dp_s
 	       (r->plan.is_queue || is_only_source(end));
 }
 
+/* Each noted key may be a new one. */
+static bool has_room_for_key(const struct apus_dp_reader *r)
+{
+	const struct apus_dp_instances *t = &r->inbox.history.instances;
+
+	return t->keys.count + r->noted_count < t->keys.capacity ||
+	       (!r->noted_count && apus_dp_instances_room(t, 0));
+}
+
 bool apus_dp_reader_has_sample_in_log(const struct apus_dp_reader *r)
 {
 	struct apus_dp_shm_in *end = r->logs.next;
@@ -58,8 +67,7 @@ bool apus_dp_reader_has_sample_in_log(const struct apus_dp_reader *r)
 			continue;
 		if (steps & ~(APUS_DP_STEP_KEY | APUS_DP_STEP_DEADLINE) || !may_go_direct(r, end) ||
 		    r->inbox.history.loan_count ||
-		    (steps & APUS_DP_STEP_KEY &&
-		     !apus_dp_instances_room(&r->inbox.history.instances, 0)))
+		    (steps & APUS_DP_STEP_KEY && !has_room_for_key(r)))
 			return false;
 		apus_dp_log_list(end, end->log.next.position + 1, 1, 0, UINT32_MAX, &list);
 		return list.count > 0;

@@ -6,8 +6,8 @@
  *              them would leave the history as it was, so they go straight to the caller.
  *   access.c   Every other change is received into the history, and the take removes it from there.
  *
- * logs.c chooses the path for each log. Both paths give the same samples, infos, statuses and counters, which
- * tests/api/take/test_paths.c checks. Each has one loop that ends in a loan or in a value.
+ * logs.c chooses the path for each log. Both paths give the same samples, infos, statuses and
+ * counters, which tests/api/take/test_paths.c checks.
  */
 #ifndef APUS_DATAPLANE_READER_TAKE_H
 #define APUS_DATAPLANE_READER_TAKE_H

@@ -13,7 +13,7 @@ struct terms {
 };
 
 static APUS_ALWAYS_INLINE struct terms terms_for(const struct apus_dp_writer *w,
-			      const struct apus_dp_writer_target *target)
+						 const struct apus_dp_writer_target *target)
 {
 	const struct apus_dp_worker *worker = w->worker;
 	const struct apus_dp_writer_state *s = &w->readers.states[target->states[0]];
@@ -56,10 +56,10 @@ static APUS_ALWAYS_INLINE bool describe(struct terms t, const struct apus_dp_ent
 {
 	const struct apus_dp_marks *m = apus_dp_cache_marks(e);
 
-	*out = (struct apus_dp_run_qos){
-		results_of(t, e), m->coherent_seq,
-		m->related_seq ? (uint64_t)m->related_seq - (uint64_t)e->seq : 0,
-		m->related_writer};
+	*out = (struct apus_dp_run_qos){results_of(t, e), m->coherent_seq,
+					m->related_seq ? (uint64_t)m->related_seq - (uint64_t)e->seq
+						       : 0,
+					m->related_writer};
 	return !m->group_seq && (!m->related_seq || apus_wire_is_original(m->related_seq));
 }
 
@@ -77,8 +77,8 @@ static APUS_ALWAYS_INLINE bool shares(struct terms t, const struct apus_dp_entry
 
 /* Adds records to a datagram's open run. Returns the bits of `wanted` that are left. */
 static APUS_ALWAYS_INLINE uint64_t add_records(struct apus_dp_writer *w, struct terms t,
-					  struct apus_dp_datagram *d, const uint32_t *slots,
-					  uint64_t wanted, struct apus_dp_portion *p)
+					       struct apus_dp_datagram *d, const uint32_t *slots,
+					       uint64_t wanted, struct apus_dp_portion *p)
 {
 	struct apus_wire_burst_out burst = d->burst;
 	const bool is_marked = d->run_qos.coherent_seq || d->run_qos.original;
@@ -123,9 +123,9 @@ static inline bool ends_in_burst(const struct apus_dp_datagram *d)
 /* Begins a run for a sample, in the BURST of `d` if that is possible. Returns its datagram, or NULL if the sample
  * needs a DATA. */
 static APUS_ALWAYS_INLINE struct apus_dp_datagram *begin(struct apus_dp_writer *w, struct terms t,
-				      struct apus_dp_datagram *d,
-				      const struct apus_dp_writer_target *target,
-				      const struct apus_dp_entry *e)
+							 struct apus_dp_datagram *d,
+							 const struct apus_dp_writer_target *target,
+							 const struct apus_dp_entry *e)
 {
 	struct apus_wire_data_out first = {target->reader, w->eid, e->seq, NULL, e->payload_bytes};
 	uint8_t info[APUS_DP_FILTER_INFO_BYTES];
@@ -188,7 +188,8 @@ bool apus_dp_writer_put_burst(struct apus_dp_writer *w, const struct apus_dp_wri
 			      struct apus_dp_span *span, struct apus_dp_portion *p)
 {
 	struct apus_dp_datagram *open = apus_dp_out_find(&w->worker->out, target->to),
-				*d = open && apus_dp_datagram_is_for(open, target->dest) ? open : NULL;
+				*d = open && apus_dp_datagram_is_for(open, target->dest) ? open
+											 : NULL;
 	const bool follows =
 		d && d->writer.value == w->eid.value && d->reader.value == target->reader.value;
 	/* A sample stays a DATA unless it has a neighbour, which makes a further one likely. */
@@ -204,7 +205,8 @@ bool apus_dp_writer_put_burst(struct apus_dp_writer *w, const struct apus_dp_wri
 	for (; left && p->bytes < p->budget_bytes && has_neighbour; is_open = false) {
 		const struct apus_dp_entry *e = next_record(t, span->slots, left);
 
-		if (!e || (!is_open && (e->seq != p->covered + 1 || !(d = begin(w, t, d, target, e)))))
+		if (!e ||
+		    (!is_open && (e->seq != p->covered + 1 || !(d = begin(w, t, d, target, e)))))
 			break;
 		left = add_records(w, t, d, span->slots, left, p);
 		apus_invariant(is_open || p->covered >= e->seq);

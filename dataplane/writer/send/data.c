@@ -45,9 +45,8 @@ static APUS_ALWAYS_INLINE void put_sample(struct apus_dp_writer *w, uint32_t slo
 		apus_dp_writer_formed(w, slot, target->form, target->dest);
 	struct apus_dp_out *out = &w->worker->out;
 	/* Among packed samples, the results of several filters would take more room than they save time. */
-	const bool has_results =
-		e->evaluated && target->state_count &&
-		(target->state_count == 1 || !out->count || !target->runs);
+	const bool has_results = e->evaluated && target->state_count &&
+				 (target->state_count == 1 || !out->count || !target->runs);
 	struct apus_wire_inline_out qos;
 	struct apus_dp_ticket *ticket;
 	struct apus_wire_data_out d = {

@@ -44,7 +44,7 @@ static void add_gap(struct apus_dp_repair *a, apus_seq end)
 
 /* Tries to put a sample into a BURST, together with the GAP in front of it. Returns its bytes, or 0. */
 static uint32_t put_record(struct apus_dp_repair *a, uint32_t slot, apus_seq seq,
-			    const struct apus_dp_writer_target *target)
+			   const struct apus_dp_writer_target *target)
 {
 	struct apus_dp_span span = {&slot, seq, seq + 1, 1};
 	struct apus_dp_portion one = {a->gap.start - 1, APUS_DP_NO_SKIP, UINT32_MAX, 1};
@@ -73,8 +73,7 @@ static uint32_t put(struct apus_dp_repair *a, uint32_t slot, struct apus_dp_posi
 	/* The others must not get a repeat (a_value_that_is_repeated_for_one_reader_is_not_multicast). */
 	to_group &= slot == NONE || !a->w->cache.entries[slot].is_repeat;
 	target = to_group ? &a->d->target : &own;
-	if (target->runs &&
-	    (bytes = put_record(a, slot, at->seq, target))) {
+	if (target->runs && (bytes = put_record(a, slot, at->seq, target))) {
 		*at = (struct apus_dp_position){at->seq + 1, 0};
 	} else {
 		flush_gap(a);

@@ -92,7 +92,8 @@ static void receive(enum way way, struct apus_waitset *waitset)
 			await_fd(is_driven ? apus_worker_fd(p.r, 0) : apus_reader_fd(reader));
 			(void)apus_worker_poll(p.r, 0);
 		} else {
-			while (apus_worker_poll(p.r, 0), way == BY_LISTENER && sem_trywait(&heard) != 0)
+			while (apus_worker_poll(p.r, 0),
+			       way == BY_LISTENER && sem_trywait(&heard) != 0)
 				assert_true(sched_yield() == 0 && route_now() < end);
 		}
 	} while (!take());
@@ -102,9 +103,11 @@ static void move(enum way way, struct apus_waitset *waitset, struct apus_conditi
 {
 	static const int delays_us[] = {0, 0, 0, 20, 300, 1500};
 	/* These ways need no worker thread. */
-	const bool is_held = !is_driven && draw(2) &&
-			     (way == BY_WAIT || way == BY_WAITSET || (way == BY_POLLS && p.route == ROUTE_SHM));
-	const struct apus_listener listener = {.on = APUS_LISTEN_WORKER, .on_data_available = on_data};
+	const bool is_held =
+		!is_driven && draw(2) &&
+		(way == BY_WAIT || way == BY_WAITSET || (way == BY_POLLS && p.route == ROUTE_SHM));
+	const struct apus_listener listener = {.on = APUS_LISTEN_WORKER,
+					       .on_data_available = on_data};
 
 	if (way == BY_WAITSET)
 		assert_int_equal(apus_waitset_attach(waitset, condition), 0);
@@ -129,11 +132,14 @@ static void move(enum way way, struct apus_waitset *waitset, struct apus_conditi
 
 static void open_scene(enum route route)
 {
-	const struct apus_listener side = {.on = APUS_LISTEN_WORKER, .on_data_available = on_side_data};
+	const struct apus_listener side = {.on = APUS_LISTEN_WORKER,
+					   .on_data_available = on_side_data};
 
 	route_open(&p, route, 10, (const char *const[]){"worker.mode", "spawned", NULL});
 	apus_participant_destroy(p.r);
-	p.r = route_participant(&p, 10, (const char *const[]){"worker.mode", is_driven ? "driven" : "spawned", NULL});
+	p.r = route_participant(
+		&p, 10,
+		(const char *const[]){"worker.mode", is_driven ? "driven" : "spawned", NULL});
 	writer = tick_writer(&p, "Moving", false);
 	reader = tick_reader(&p, "Moving", false, 0);
 	side_writer = tick_writer(&p, "Side", false);
@@ -159,13 +165,14 @@ static void a_reader_that_moves_gets_every_sample(void **state)
 		is_driven = number % 2;
 		open_scene(number % 8 < 6 ? ROUTE_SHM : ROUTE_UDP);
 		assert_int_equal(apus_waitset_create(&waitset), 0);
-		assert_int_equal(apus_read_condition(reader, NULL, &condition), 0);
+		assert_int_equal(apus_reader_read_condition(reader, NULL, &condition), 0);
 		assert_int_equal(pthread_create(&thread, NULL, write_on_request, NULL), 0);
 		for (int i = 0; i < MOVES; i++) {
 			const enum way way = (enum way)draw(WAYS);
 
 			/* A descriptor stays in use for good, so it comes late. */
-			move(way == BY_DESCRIPTOR && i < MOVES / 2 ? BY_WAIT : way, waitset, condition);
+			move(way == BY_DESCRIPTOR && i < MOVES / 2 ? BY_WAIT : way, waitset,
+			     condition);
 		}
 		delay_us = -1;
 		sem_post(&requested);

@@ -39,8 +39,12 @@ static void the_rule_covers_every_call(void **state)
 		{true, {CALL(WRITE), .load = 12501, .is_starving = true}},
 		{true, {CALL(WRITE_BY_POLL), .gap_ns = SEC, .is_due = true, .is_starving = true}},
 		{false, {CALL(POLL), .load = 16, .is_own = true, .has_written = true}},
-		{true, {CALL(POLL), .load = 16, .is_own = true, .has_written = true, .was_saturated = true}},
-		{false, {CALL(POLL), .load = 15, .is_own = true, .has_written = true, .was_saturated = true}},
+		{true,
+		 {CALL(POLL), .load = 16, .is_own = true, .has_written = true,
+		  .was_saturated = true}},
+		{false,
+		 {CALL(POLL), .load = 15, .is_own = true, .has_written = true,
+		  .was_saturated = true}},
 		{false, {CALL(POLL), .load = 16, .is_own = true, .was_saturated = true}},
 		{true, {CALL(POLL), .load = 16, .was_saturated = true}},
 		{false, {CALL(POLL), .load = 16, .gap_ns = SEND_NS / 2, .was_saturated = true}},
@@ -65,9 +69,10 @@ static void the_rule_covers_every_call(void **state)
 
 static void pauses_lower_the_load(void **state)
 {
-	static const int64_t rows[][3] = {/* gap, load, next load */
-					  {SEC, 0, 0},        {SEND_NS, 3, 2},     {10 * SEND_NS, 5000, 4990},
-					  {SEC, 1000000, 0},  {SEND_NS - 1, 0, 1}, {1 - INT64_MAX, 16, 17}};
+	static const int64_t rows[][3] = {
+		/* gap, load, next load */
+		{SEC, 0, 0},       {SEND_NS, 3, 2},     {10 * SEND_NS, 5000, 4990},
+		{SEC, 1000000, 0}, {SEND_NS - 1, 0, 1}, {1 - INT64_MAX, 16, 17}};
 
 	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++)

@@ -14,7 +14,8 @@ static struct apus_mono now = {100 * APUS_NS_PER_SEC};
 static void poll_for(int count, int64_t gap_ns, int64_t poll_ns)
 {
 	for (; count > 0; count--, now.ns += gap_ns + poll_ns)
-		apus_dp_jitter_note(&jitter, apus_mono_add(now, gap_ns), apus_mono_add(now, gap_ns + poll_ns));
+		apus_dp_jitter_note(&jitter, apus_mono_add(now, gap_ns),
+				    apus_mono_add(now, gap_ns + poll_ns));
 }
 
 static void expect(int64_t gap_ns, int64_t poll_ns)

@@ -26,7 +26,9 @@ static struct apus_dp_poller play(struct apus_dp_poller p, const char *story)
 		for (int left = *at == '*' ? 63 : strchr(events, *at) != NULL; left > 0; left--) {
 			now.ns += APUS_NS_PER_US;
 			p = apus_dp_poller_after(
-				p, (enum apus_dp_poller_event)(strchr(events, at[-(*at == '*')]) - events),
+				p,
+				(enum apus_dp_poller_event)(strchr(events, at[-(*at == '*')]) -
+							    events),
 				OWNER, now);
 		}
 	}

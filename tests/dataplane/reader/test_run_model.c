@@ -271,7 +271,7 @@ static void send_batch(uint32_t writer)
 	}
 	records.head = data_of(first, samples, status);
 	apus_dp_reader_run(readers[BY_RUNS]->matches[writer], &records, NULL,
-			     &(struct apus_dp_origin){0}, pair.now);
+			   &(struct apus_dp_origin){0}, pair.now);
 	send_singly(readers[TWIN]->matches[writer], first, &records, status);
 }
 

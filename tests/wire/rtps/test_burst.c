@@ -53,8 +53,8 @@ static bool add(const struct apus_wire_data_out *d, enum apus_wire_skip skip, st
 static void open_burst(const struct apus_wire_data_out *d, struct apus_wall time)
 {
 	assert_int_equal(apus_wire_info_ts(&packed.b, time), 0);
-	assert_int_equal(
-		apus_wire_burst_open(&packed.open, &packed.b, *d, time, packed.b.capacity), 0);
+	assert_int_equal(apus_wire_burst_open(&packed.open, &packed.b, *d, time, packed.b.capacity),
+			 0);
 	assert_true(add(d, APUS_WIRE_SKIP_NO_GAP, time));
 }
 
@@ -169,8 +169,8 @@ static void a_burst_means_what_it_replaces(void **state)
 	for (size_t i = 0; i < sizeof(noise); i++)
 		noise[i] = (uint8_t)draw(256);
 	for (int round = 0; round < 1000; round++) {
-		struct apus_wire_inline_out qos = {.related_seq = apus_wire_original_pack(90000000, 3),
-						   .filter_info = noise};
+		struct apus_wire_inline_out qos = {
+			.related_seq = apus_wire_original_pack(90000000, 3), .filter_info = noise};
 		struct apus_wire_data_out d = {.seq = 10000000, .qos = &qos};
 		/* With rare edges, a BURST or a run is longer than a part. */
 		const uint32_t odds = round % 2 ? 3 : 200;
@@ -179,7 +179,8 @@ static void a_burst_means_what_it_replaces(void **state)
 		begin(&plain);
 		begin(&packed);
 		for (int i = 0; i < SAMPLES; i++) {
-			const int64_t skipped = draw(odds) ? 0 : edges[draw(APUS_ARRAY_LENGTH(edges))];
+			const int64_t skipped =
+				draw(odds) ? 0 : edges[draw(APUS_ARRAY_LENGTH(edges))];
 			const enum apus_wire_skip skip = (enum apus_wire_skip)draw(4);
 			const bool differs = vary(&d, &qos, round % 3 ? 10 : 2000) || i == 0;
 
@@ -263,13 +264,13 @@ static void a_damaged_burst_is_refused(void **state)
 static void a_damaged_head_refuses_all_runs(void **state)
 {
 	static const uint8_t damage[][2] = {
-		{34, 72},  /* the head is cut off */
-		{34, 76},  /* a run without a record */
-		{97, 4},   /* inline QoS that is none */
-		{97, 8},   /* an unknown flag */
-		{108, 0},  /* sequence number 0 */
-		{112, 0},  /* a head behind a head */
-		{112, 3},  /* beyond the end */
+		{34, 72}, /* the head is cut off */
+		{34, 76}, /* a run without a record */
+		{97, 4},  /* inline QoS that is none */
+		{97, 8},  /* an unknown flag */
+		{108, 0}, /* sequence number 0 */
+		{112, 0}, /* a head behind a head */
+		{112, 3}, /* beyond the end */
 	};
 	const struct apus_wire_data_out d = {.writer = {2}, .seq = 9, noise, 8};
 

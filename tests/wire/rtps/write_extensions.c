@@ -11,7 +11,8 @@ static void put_burst(struct apus_wire_builder *b)
 {
 	static const struct apus_guid origin = {{9}};
 	static const int64_t seqs[] = {10, 11, 14, 100}, times_ns[] = {5, 6, -1, 1000000007};
-	const struct apus_wire_data_out other = {reader, {0x302}, 7, (const uint8_t[8]){0, 1, 0, 0, 4}, 8};
+	const struct apus_wire_data_out other = {
+		reader, {0x302}, 7, (const uint8_t[8]){0, 1, 0, 0, 4}, 8};
 	struct apus_wire_burst_out open = {0};
 
 	for (uint8_t i = 0; i < 4; i++) {
@@ -35,7 +36,8 @@ static void put_burst(struct apus_wire_builder *b)
 	}
 	if (apus_wire_burst_begin_run(&open, &other, open.timestamp))
 		apus_wire_burst_add(&open, other.seq, APUS_WIRE_SKIP_NO_GAP,
-				    (struct apus_wall){open.timestamp.ns - 2}, other.payload, other.payload_bytes);
+				    (struct apus_wall){open.timestamp.ns - 2}, other.payload,
+				    other.payload_bytes);
 	apus_wire_burst_commit(&open, b);
 }
 
