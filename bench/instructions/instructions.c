@@ -20,6 +20,8 @@
 
 #define SAMPLES 10000
 #define DOMAIN  178
+#define BURST   8
+#define TOPICS_MAX 101
 #define LONG_NS (1000 * NS_PER_SEC)
 
 enum feature {
@@ -35,6 +37,8 @@ enum feature {
 	TYPED = 1 << 9, /* typed_exchange(), to compare C++ with C */
 	CPP = 1 << 10,
 	EMPTY = 1 << 11, /* takes that find nothing, in place of samples */
+	FEED = 1 << 12,  /* bursts over all topics, which a poll sends and a loop takes as values */
+	WAITSET = 1 << 13,
 	MARKET = FILTER | DEADLINE | STANDBY | EXCLUSIVE | DURABLE,
 };
 
@@ -43,10 +47,13 @@ static const struct workload {
 	const struct apus_type *type;
 	uint32_t features;
 	uint32_t depth; /* 0: KEEP_ALL without keys; else KEEP_LAST over MARKET_SYMBOLS instances */
-	uint32_t idle_topics;
+	uint32_t more_topics; /* idle, except in a feed */
 } workloads[] = {
 	{"market", &bench_Named_type, MARKET, 1},
 	{"market-udp", &bench_Named_type, MARKET | UDP, 1},
+	{"feed", &bench_Named_type, FEED | DURABLE, 1, 15},
+	{"feed-waitset", &bench_Named_type, FEED | DURABLE | WAITSET, 1, 15},
+	{"feed-udp", &bench_Named_type, FEED | DURABLE | UDP, 1, 15},
 	{"plain", &bench_Plain_type},
 	{"plain-udp", &bench_Plain_type, UDP},
 	{"best-effort", &bench_Plain_type, BEST_EFFORT},
@@ -79,8 +86,10 @@ union any_value {
 };
 
 static struct apus_participant *sender, *receiver;
-static struct apus_writer *writer;
-static struct apus_reader *reader;
+static struct apus_writer *writer, *writers[TOPICS_MAX];
+static struct apus_reader *reader, *readers[TOPICS_MAX];
+static struct apus_condition *conditions[TOPICS_MAX];
+static struct apus_waitset *waitset;
 
 static void must(int rc)
 {
@@ -125,14 +134,14 @@ static void open_topic(const struct workload *w, const char *topic)
 }
 
 /* Polls until the last topic has been matched for a while, so that discovery is over. */
-static void await_quiet(uint32_t writers)
+static void await_quiet(uint32_t writer_count)
 {
 	int64_t end = now_ns() + 60 * NS_PER_SEC;
 
 	for (int quiet = 0; quiet < 300; quiet++) {
 		apus_worker_poll(sender, 0);
 		apus_worker_poll(receiver, 0);
-		if (!apus_writer_matched(writer) || apus_reader_matched(reader) < writers)
+		if (!apus_writer_matched(writer) || apus_reader_matched(reader) < writer_count)
 			quiet = 0;
 		must(now_ns() < end ? 0 : APUS_ETIMEDOUT);
 		usleep(1000);
@@ -151,12 +160,56 @@ static uint32_t read_id(const struct apus_sample *sample)
 	return decoded.head.id;
 }
 
+/* One turn of a strategy's loop. Returns the number of samples. */
+static uint32_t take_feed(uint32_t topics)
+{
+	static struct bench_Named values[64];
+	struct apus_condition *ready[TOPICS_MAX];
+	int count = (int)topics, taken = 0;
+
+	apus_worker_poll(receiver, 0);
+	if (waitset)
+		count = apus_waitset_wait(waitset, ready, topics, 0);
+	for (int i = 0; i < count; i++) {
+		int topic = waitset ? 0 : i;
+
+		while (waitset && conditions[topic] != ready[i])
+			topic++;
+		taken += apus_take_many(readers[topic], values, NULL, 64);
+	}
+	return (uint32_t)taken;
+}
+
+static void play_feed(uint32_t topics, uint32_t count)
+{
+	static struct market_quote quote;
+	struct bench_Named value = {0};
+
+	for (uint32_t sent = 0, taken = 0; sent < count;) {
+		for (uint32_t end = sent + BURST; sent < end; sent++) {
+			const uint32_t symbol = (uint32_t)(++quote.number * 1237 % MARKET_SYMBOLS);
+
+			market_fill(&quote);
+			memcpy(value.symbol, quote.symbol, sizeof(quote.symbol));
+			must(apus_write(writers[(symbol * 2654435761u >> 16) % topics], &value));
+		}
+		do {
+			apus_worker_poll(sender, 0);
+			taken += take_feed(topics);
+		} while (taken < sent);
+	}
+}
+
 static void exchange(const struct workload *w, uint32_t count)
 {
 	static struct market_quote quote;
 	static union any_value value = {.head = {.size = 100, .bid = 99.5, .ask = 100.5}};
 	struct apus_sample sample;
 
+	if (w->features & FEED) {
+		play_feed(w->more_topics + 1, count);
+		return;
+	}
 	if (w->features & TYPED) {
 		const struct typed_loop loop = {sender, receiver, writer,
 						reader, w->type,  w->features & CPP};
@@ -199,16 +252,25 @@ static void measured(const struct workload *w)
 
 static void run(const struct workload *w)
 {
-	const char *const settings[] = {w->features & UDP ? "shm=off" : "shm=on", NULL};
+	const char *const settings[] = {w->features & UDP ? "shm=off" : "shm=on",
+					w->features & FEED ? "send.thread=worker" : NULL, NULL};
 	void (*volatile call)(const struct workload *) = measured;
 	char topic[32];
 
 	alarm(300);
 	sender = open_participant(DOMAIN, "socket", settings);
 	receiver = open_participant(DOMAIN, "socket", settings);
-	for (uint32_t i = 0; i <= w->idle_topics; i++) {
+	if (w->features & WAITSET)
+		must(apus_waitset_create(&waitset));
+	for (uint32_t i = 0; i <= w->more_topics; i++) {
 		snprintf(topic, sizeof(topic), "topic%u", i);
 		open_topic(w, topic);
+		writers[i] = writer;
+		readers[i] = reader;
+		if (!waitset)
+			continue;
+		must(apus_reader_read_condition(reader, NULL, &conditions[i]));
+		must(apus_waitset_attach(waitset, conditions[i]));
 	}
 	await_quiet(w->features & STANDBY ? 2 : 1);
 	exchange(w, (w->depth + 1) * MARKET_SYMBOLS); /* fills the histories */
