@@ -18,11 +18,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SAMPLES 10000
-#define DOMAIN  178
-#define BURST   8
+#define SAMPLES    10000
+#define DOMAIN     178
+#define BURST      8
 #define TOPICS_MAX 101
-#define LONG_NS (1000 * NS_PER_SEC)
+#define LONG_NS    (1000 * NS_PER_SEC)
 
 enum feature {
 	FILTER = 1 << 0,

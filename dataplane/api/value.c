@@ -208,8 +208,12 @@ const void *apus_sample_image(const struct apus_reader *reader, const struct apu
 	struct apus_wire_cdr cdr;
 
 	if (!reader || !sample || !sample->payload || !sample->info.valid_data ||
-	    !apus_dp_alive(reader->fork_count) ||
-	    apus_wire_cdr_open(&cdr, sample->payload, sample->payload_bytes) != 0 ||
+	    !apus_dp_alive(reader->fork_count))
+		return NULL;
+	if (APUS_LIKELY(sample->payload_bytes &&
+			apus_wire_fixed_is(&reader->fixed, sample->payload, sample->payload_bytes)))
+		return (const uint8_t *)sample->payload + APUS_WIRE_ENCAP_BYTES;
+	if (apus_wire_cdr_open(&cdr, sample->payload, sample->payload_bytes) != 0 ||
 	    !apus_wire_is_image(&cdr, reader->type))
 		return NULL;
 	return cdr.base;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A take of values without infos needs no instance, so it hands its samples over and only *notes* their keys
- * (reader/take/direct.c). The worker searches for the keys of all its readers together, in stages, when a poll has
+ * (reader/take/direct.h). The worker searches for the keys of all its readers together, in stages, when a poll has
  * nothing else to do. It does so earlier if the notes are full, and before anything shows or changes an instance of
  * their readers: a sample that is admitted, a new snapshot, or a call other than a take or a write.
  */

@@ -178,7 +178,8 @@ int apus_dp_shm_in_init(struct apus_dp_shm_in *end, const struct apus_dp_shm_ter
 			const void *log, void *memory);
 
 /** Shows the writer how far the reader has come, and wakes a writer that waits for that. */
-static inline void apus_dp_shm_in_acknowledge(struct apus_dp_shm_in *end, uint64_t cursor_word)
+static APUS_ALWAYS_INLINE void apus_dp_shm_in_acknowledge(struct apus_dp_shm_in *end,
+							  uint64_t cursor_word)
 {
 	const uint32_t ordinal = (uint32_t)(cursor_word >> 32);
 	uint64_t wake_at;

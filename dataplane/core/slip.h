@@ -43,6 +43,12 @@ static inline void apus_dp_slip_fail(struct apus_dp_slip *s)
 	s->backoff = (2 * s->backoff + 1) & APUS_DP_SLIP_BACKOFF_MAX;
 }
 
+/** True if the next call would do nothing. */
+static inline bool apus_dp_slip_is_idle(const struct apus_dp_slip *s, uint64_t position)
+{
+	return !s->period_ns && position - s->position < APUS_DP_SLIP_WINDOW;
+}
+
 /** Notes the reader's position. Returns how long it should wait for the records at most; often 0. */
 static inline int64_t apus_dp_slip_wait_ns(struct apus_dp_slip *s, uint64_t position,
 					   struct apus_mono now)

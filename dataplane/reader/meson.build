@@ -38,7 +38,6 @@ dataplane_sources += files(
   'slot.c',
   'status.c',
   'take/access.c',
-  'take/direct.c',
   'take/logs.c',
   'take/noted.c',
   'take/values.c',

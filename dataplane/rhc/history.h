@@ -141,7 +141,7 @@ static inline apus_instance apus_dp_history_handle(const struct apus_dp_instance
 	return instance->key_bytes ? instance->handle : APUS_INSTANCE_NONE;
 }
 
-static inline void apus_dp_history_tick(struct apus_dp_history *h, struct apus_mono now)
+static APUS_ALWAYS_INLINE void apus_dp_history_tick(struct apus_dp_history *h, struct apus_mono now)
 {
 	if (apus_mono_before(h->instances.clock, now))
 		h->instances.clock = now;

@@ -15,7 +15,7 @@ if get_option('b_sanitize') != 'thread'
   test('shm-deaths', executable('test_shm_deaths',
     ['test_shm_deaths.c', '../../shm/log.c', '../../shm/tickets.c', '../../shm/link.c', '../../shm/segment.c',
      '../../dataplane/reader/shm/drain.c', '../../dataplane/writer/shm.c', '../../dataplane/reader/slot.c',
-     '../../dataplane/reader/take/direct.c', '../../dataplane/reader/take/logs.c', '../../dataplane/reader/shm/ready.c',
+     '../../dataplane/reader/take/logs.c', '../../dataplane/reader/shm/ready.c',
      '../../dataplane/api/writer.c', '../../dataplane/writer/write.c',
      '../../dataplane/core/shm_in.c', '../../dataplane/reader/shm/dormant.c', '../../shm/area.c',
      '../../control/participant/shm/shm.c', '../../control/participant/shm/link.c'],

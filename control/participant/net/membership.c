@@ -161,7 +161,7 @@ void apus_ctl_membership_poll(struct apus_participant *p)
 	if (has_new_matches)
 		apus_ctl_host_groups_prune(p);
 	for (uint32_t i = 0; p->net->memberships && i < p->worker_count; i++)
-		/* Relaxed: see follow_probe() in dataplane/worker/poll.c. */
+		/* Relaxed: see follow_probe() in dataplane/worker/interpret.c. */
 		has_news |= atomic_exchange_explicit(&p->workers[i]->has_group_news, false,
 						     memory_order_relaxed);
 	for (struct apus_ctl_membership *m = p->net->memberships;

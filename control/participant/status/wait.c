@@ -66,7 +66,7 @@ struct attachment {
 struct apus_condition {
 	enum kind kind;
 	uint32_t fork_count;
-	pthread_mutex_t lock;
+	struct apus_lock lock;
 	struct attachment *attachments;
 	_Atomic bool triggered; /* guard */
 	/* All NULL: a guard, or the endpoint is gone. */
@@ -83,7 +83,7 @@ struct apus_condition {
 };
 
 struct apus_waitset {
-	pthread_mutex_t lock;
+	struct apus_lock lock;
 	struct apus_dp_target target;
 	struct attachment *attachments;
 	/* The condition on data that was attached or true last; a wait receives for its worker. */
@@ -109,7 +109,6 @@ static struct apus_condition *new_condition(enum kind kind)
 		return NULL;
 	c->kind = kind;
 	c->fork_count = apus_dp_fork_count;
-	apus_mutex_init(&c->lock, PTHREAD_MUTEX_NORMAL);
 	return c;
 }
 
@@ -270,10 +269,10 @@ int apus_guard_set(struct apus_condition *guard, bool triggered)
 	atomic_store(&guard->triggered, triggered);
 	if (!triggered)
 		return 0;
-	pthread_mutex_lock(&guard->lock);
+	apus_lock_take(&guard->lock);
 	for (struct attachment *a = guard->attachments; a; a = a->of_condition)
 		apus_dp_watch_fire(&a->watch);
-	pthread_mutex_unlock(&guard->lock);
+	apus_lock_release(&guard->lock);
 	return 0;
 }
 
@@ -307,7 +306,7 @@ bool apus_condition_triggered(struct apus_condition *condition)
 	if (condition->kind == GUARD)
 		/* seq_cst, pairs with the store in apus_guard_set(). */
 		return atomic_load(&condition->triggered);
-	pthread_mutex_lock(&condition->lock);
+	apus_lock_take(&condition->lock);
 	if (condition->kind == READ) {
 		is = condition->reader && has_samples(condition);
 	} else if (condition->udp) {
@@ -321,7 +320,7 @@ bool apus_condition_triggered(struct apus_condition *condition)
 			apus_dp_reader_totals(condition->reader, condition->mask, totals);
 		is = apus_dp_differing(totals, condition->observer, condition->mask) != 0;
 	}
-	pthread_mutex_unlock(&condition->lock);
+	apus_lock_release(&condition->lock);
 	return is;
 }
 
@@ -477,11 +476,11 @@ int apus_waitset_attach(struct apus_waitset *waitset, struct apus_condition *con
 		return apus_fail_argument();
 	if (!apus_dp_alive(waitset->fork_count) || !apus_dp_alive(condition->fork_count))
 		return APUS_ECLOSED;
-	pthread_mutex_lock(&waitset->lock);
-	pthread_mutex_lock(&condition->lock);
+	apus_lock_take(&waitset->lock);
+	apus_lock_take(&condition->lock);
 	rc = join(waitset, condition);
-	pthread_mutex_unlock(&condition->lock);
-	pthread_mutex_unlock(&waitset->lock);
+	apus_lock_release(&condition->lock);
+	apus_lock_release(&waitset->lock);
 	return rc;
 }
 
@@ -512,13 +511,13 @@ int apus_waitset_detach(struct apus_waitset *waitset, struct apus_condition *con
 		return apus_fail_argument();
 	if (!apus_dp_alive(waitset->fork_count) || !apus_dp_alive(condition->fork_count))
 		return APUS_ECLOSED;
-	pthread_mutex_lock(&waitset->lock);
-	pthread_mutex_lock(&condition->lock);
+	apus_lock_take(&waitset->lock);
+	apus_lock_take(&condition->lock);
 	a = find(condition, waitset);
 	if (a)
 		part(a);
-	pthread_mutex_unlock(&condition->lock);
-	pthread_mutex_unlock(&waitset->lock);
+	apus_lock_release(&condition->lock);
+	apus_lock_release(&waitset->lock);
 	return a ? 0 : apus_fail(APUS_ENOENT, "the condition is not attached to this waitset");
 }
 
@@ -556,7 +555,6 @@ void apus_condition_destroy(struct apus_condition *condition)
 	}
 	pthread_mutex_unlock(&life);
 	apus_ctl_filter_free(condition->query);
-	pthread_mutex_destroy(&condition->lock);
 	free(condition);
 }
 
@@ -567,7 +565,7 @@ void apus_ctl_domain_conditions_end(struct apus_participant *p, struct apus_cond
 
 	pthread_mutex_lock(&life);
 	while ((c = *list)) {
-		pthread_mutex_lock(&c->lock);
+		apus_lock_take(&c->lock);
 		for (struct attachment *a = c->attachments; a; a = a->of_condition)
 			leave_endpoint(a);
 		c->writer = NULL;
@@ -576,7 +574,7 @@ void apus_ctl_domain_conditions_end(struct apus_participant *p, struct apus_cond
 		pthread_mutex_lock(&p->lock);
 		delist(c);
 		pthread_mutex_unlock(&p->lock);
-		pthread_mutex_unlock(&c->lock);
+		apus_lock_release(&c->lock);
 	}
 	pthread_mutex_unlock(&life);
 }
@@ -601,7 +599,6 @@ int apus_waitset_create(struct apus_waitset **waitset_out)
 	}
 	apus_dp_target_init(&ws->target, fd);
 	ws->fork_count = apus_dp_fork_count;
-	apus_mutex_init(&ws->lock, PTHREAD_MUTEX_NORMAL);
 	*waitset_out = ws;
 	return 0;
 }
@@ -617,7 +614,6 @@ void apus_waitset_destroy(struct apus_waitset *waitset)
 		apus_waitset_detach(waitset, waitset->attachments->condition);
 	pthread_mutex_unlock(&life);
 	close(waitset->target.fd);
-	pthread_mutex_destroy(&waitset->lock);
 	free(waitset);
 }
 
@@ -748,13 +744,13 @@ static struct apus_dp_worker *retain_receiver(struct apus_waitset *ws, bool slee
 
 	if (!ws->receiver)
 		return NULL;
-	pthread_mutex_lock(&ws->receiver->condition->lock);
+	apus_lock_take(&ws->receiver->condition->lock);
 	worker = worker_of(ws->receiver->condition);
 	if (worker && (!sleeps || worker->idle == APUS_DP_IDLE_BLOCK))
 		apus_dp_worker_retain(worker);
 	else
 		worker = NULL;
-	pthread_mutex_unlock(&ws->receiver->condition->lock);
+	apus_lock_release(&ws->receiver->condition->lock);
 	return worker;
 }
 
@@ -787,19 +783,19 @@ static APUS_NOINLINE void pass(struct apus_waitset *ws, struct apus_mono deadlin
 	struct driven d;
 
 	if (retain_driven(ws, &d)) {
-		pthread_mutex_unlock(&ws->lock);
+		apus_lock_release(&ws->lock);
 		drive(ws, &d, deadline);
-		pthread_mutex_lock(&ws->lock);
+		apus_lock_take(&ws->lock);
 		return;
 	}
 	add_interest(ws, 1);
 	if (lower(ws)) {
 		struct apus_dp_worker *receiver = retain_receiver(ws, true);
 
-		pthread_mutex_unlock(&ws->lock);
+		apus_lock_release(&ws->lock);
 		if (!receiver || !sleep_as_receiver(ws, receiver, deadline))
 			apus_dp_poll_until(&(struct pollfd){ws->target.fd, POLLIN, 0}, 1, deadline);
-		pthread_mutex_lock(&ws->lock);
+		apus_lock_take(&ws->lock);
 	}
 	add_interest(ws, -1);
 }
@@ -808,10 +804,10 @@ static void on_cancel(void *waitset)
 {
 	struct apus_waitset *ws = waitset;
 
-	pthread_mutex_lock(&ws->lock);
+	apus_lock_take(&ws->lock);
 	add_interest(ws, -1);
 	ws->waiting = false;
-	pthread_mutex_unlock(&ws->lock);
+	apus_lock_release(&ws->lock);
 }
 
 static void pass_cancellably(struct apus_waitset *ws, struct apus_mono deadline)
@@ -829,12 +825,12 @@ static bool spin(struct apus_waitset *ws, struct apus_mono deadline)
 
 	if (!worker)
 		return false;
-	pthread_mutex_unlock(&ws->lock);
+	apus_lock_release(&ws->lock);
 	apus_dp_worker_take_data_turn(worker);
 	has_fired = apus_dp_worker_spin_for(worker, &ws->spin, NULL, &ws->target, deadline);
 	apus_dp_worker_end_turn(worker);
 	apus_dp_worker_release(worker);
-	pthread_mutex_lock(&ws->lock);
+	apus_lock_take(&ws->lock);
 	return has_fired;
 }
 
@@ -884,9 +880,9 @@ int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **cond
 	if (!timeout_ns && !apus_dp_target_is_pending(&waitset->target) &&
 	    atomic_load_explicit(&waitset->is_quiet, memory_order_acquire))
 		return APUS_ETIMEDOUT;
-	pthread_mutex_lock(&waitset->lock);
+	apus_lock_take(&waitset->lock);
 	if (waitset->waiting) {
-		pthread_mutex_unlock(&waitset->lock);
+		apus_lock_release(&waitset->lock);
 		return APUS_EAGAIN;
 	}
 	waitset->waiting = true;
@@ -896,7 +892,7 @@ int apus_waitset_wait(struct apus_waitset *waitset, struct apus_condition **cond
 	atomic_store_explicit(&waitset->is_quiet, !count && !waitset->fd_used,
 			      memory_order_release);
 	waitset->waiting = false;
-	pthread_mutex_unlock(&waitset->lock);
+	apus_lock_release(&waitset->lock);
 	return count ? (int)count : APUS_ETIMEDOUT;
 }
 
@@ -906,7 +902,7 @@ int apus_waitset_fd(struct apus_waitset *waitset)
 		return apus_fail_argument();
 	if (!apus_dp_alive(waitset->fork_count))
 		return APUS_ECLOSED;
-	pthread_mutex_lock(&waitset->lock);
+	apus_lock_take(&waitset->lock);
 	if (!waitset->fd_used)
 		add_interest(waitset, 1);
 	/* Waits have lowered the descriptor only to sleep. A thread that sleeps now still needs it. */
@@ -915,6 +911,6 @@ int apus_waitset_fd(struct apus_waitset *waitset)
 	waitset->fd_used = true;
 	if (apus_dp_target_is_pending(&waitset->target) || waitset->target.ready_first)
 		apus_dp_target_raise(&waitset->target);
-	pthread_mutex_unlock(&waitset->lock);
+	apus_lock_release(&waitset->lock);
 	return waitset->target.fd;
 }

@@ -40,7 +40,7 @@ static void report_doubts(struct apus_dp_reader *r, uint32_t causes, struct apus
 	if (now.ns - d->doubted_at.ns > DOUBTS_NS)
 		d->doubts = 0;
 	for (uint32_t cause = 0; cause <= UNSENT; cause++) {
-		if (!((causes & ~d->doubts) >> cause & 1))
+		if (!((causes & ~d->doubts) >> cause & 1) || !doubt_texts[cause])
 			continue;
 		d->doubted_at = now;
 		apus_warn("reader \"%s\" may get %s", r->topic, doubt_texts[cause]);

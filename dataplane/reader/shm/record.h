@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Reading the records of a shared-memory log (core/shm_match.h). One function decodes a record. A *listing* has
- * consecutive records that are whole samples, for a take (take/direct.c) or for the history (drain.c). Any other
+ * consecutive records that are whole samples, for a take (take/direct.h) or for the history (drain.c). Any other
  * record goes to the history by itself, from a copy of its cell.
  *
  * A record is untrusted input. A writer that writes nonsense loses the samples of its own match and nothing else.

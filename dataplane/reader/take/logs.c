@@ -2,7 +2,7 @@
 /* How a take or read receives from the reader's shared-memory logs; see take.h. */
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/shm/record.h"
-#include "dataplane/reader/take/take.h"
+#include "dataplane/reader/take/direct.h"
 
 #include <sys/param.h>
 
@@ -28,7 +28,7 @@ static struct apus_mono slip(struct apus_dp_worker *worker, struct apus_dp_shm_i
 	return now;
 }
 
-static bool is_only_source(const struct apus_dp_shm_in *end)
+static APUS_ALWAYS_INLINE bool is_only_source(const struct apus_dp_shm_in *end)
 {
 	const struct apus_dp_shm_in *other = end->next_of_reader;
 
@@ -37,13 +37,17 @@ static bool is_only_source(const struct apus_dp_shm_in *end)
 	return other == end;
 }
 
-/* True if no sample can come before those of this log, or have to be grouped with them. */
-static bool may_go_direct(const struct apus_dp_reader *r, const struct apus_dp_shm_in *end)
+static APUS_ALWAYS_INLINE bool may_bypass(const struct apus_dp_reader *r)
 {
 	return r->plan.may_bypass && r->inbox.history.first == APUS_DP_NONE &&
 	       !r->room.any_refused && !apus_dp_inbox_is_sweeping(&r->inbox) &&
-	       !(r->config.subscriber && r->config.subscriber->frozen) &&
-	       (r->plan.is_queue || is_only_source(end));
+	       !(r->config.subscriber && r->config.subscriber->frozen);
+}
+
+/* True if no sample can come before those of this log, or have to be grouped with them. */
+static bool may_go_direct(const struct apus_dp_reader *r, const struct apus_dp_shm_in *end)
+{
+	return may_bypass(r) && (r->plan.is_queue || is_only_source(end));
 }
 
 /* Each noted key may be a new one. */
@@ -87,15 +91,14 @@ static bool may_leave_rest(const struct apus_dp_reader *r, const struct apus_dp_
 }
 
 /* Receives the records of one log, up to the position `until`. Returns true if the take needs no other log. */
-static APUS_ALWAYS_INLINE bool receive(struct apus_dp_reader *r, struct apus_dp_shm_in *end,
-				       uint64_t until, struct apus_dp_take *take,
-				       struct apus_mono now)
+static bool receive(struct apus_dp_reader *r, struct apus_dp_shm_in *end, uint64_t until,
+		    struct apus_dp_take *take, struct apus_mono now)
 {
 	const struct apus_dp_history *h = &r->inbox.history;
 	uint32_t wanted, length, room;
 
 	apus_dp_reception_begin(r, now);
-	while (may_go_direct(r, end) && apus_dp_take_direct(end, until, take, now))
+	while (may_go_direct(r, end) && take_run(end, until, take, now))
 		if (!r->plan.is_queue || take->count == take->max)
 			return true;
 		else if (end->log.next.position >= until)
@@ -116,8 +119,8 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dp_reader *r, struct apus_dp_
 	return true;
 }
 
-APUS_ALWAYS_INLINE struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_reader *r,
-							      struct apus_dp_take *take)
+/* `take` may be NULL. */
+static APUS_NOINLINE struct apus_mono fetch(struct apus_dp_reader *r, struct apus_dp_take *take)
 {
 	struct apus_dp_shm_in *end;
 	struct apus_mono now = {0};
@@ -131,7 +134,8 @@ APUS_ALWAYS_INLINE struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_rea
 
 		if (!apus_shm_log_exceeds(&end->log, 0) || end->is_stalled)
 			continue;
-		apus_dp_log_prefetch_next(end);
+		if (!take) /* a take has done so when it found the record */
+			apus_dp_log_prefetch_next(end);
 		until = apus_dp_log_survey(end);
 		now = apus_quick_mono(&r->worker->clock); /* no record before `until` is younger */
 		if (!take) {
@@ -157,7 +161,29 @@ APUS_ALWAYS_INLINE struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_rea
 	return now;
 }
 
+/* Most takes of a feed find one record in all. */
+APUS_FLATTEN struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_reader *r,
+							struct apus_dp_take *take)
+{
+	struct apus_dp_shm_in *end = r->logs.next;
+	struct apus_mono now;
+
+	for (uint32_t left = r->logs.count; !apus_shm_log_exceeds(&end->log, 0);
+	     end = end->next_of_reader)
+		if (--left == 0)
+			return fetch(r, take);
+	if (apus_shm_log_exceeds(&end->log, 1) || end->is_stalled || r->logs.dormant_count ||
+	    !is_only_source(end) ||
+	    (take->max >= APUS_WIRE_RUN_MAX &&
+	     !apus_dp_slip_is_idle(&end->slip, end->log.next.position)))
+		return fetch(r, take);
+	r->logs.is_announced = false;
+	r->logs.tried_at = now = apus_quick_mono(&r->worker->clock);
+	apus_dp_reception_begin(r, now);
+	return may_bypass(r) && take_lone(end, take, now) ? now : fetch(r, take);
+}
+
 void apus_dp_reader_fetch(struct apus_dp_reader *r)
 {
-	apus_dp_reader_fetch_into(r, NULL);
+	fetch(r, NULL);
 }

@@ -2,7 +2,7 @@
 /*
  * A take has two paths.
  *
- *   direct.c   The history is empty, and a shared-memory log has only routine samples (run.h). Storing and taking
+ *   direct.h   The history is empty, and a shared-memory log has only routine samples (run.h). Storing and taking
  *              them would leave the history as it was, so they go straight to the caller.
  *   access.c   Every other change is received into the history, and the take removes it from there.
  *
@@ -43,7 +43,7 @@ struct apus_dp_take {
 /* ---- logs.c --------------------------------------------------------------------------------- */
 
 /** Receives what the reader's logs have now: into `take` where that is possible, and otherwise into the history.
- *  `take` may be NULL. Returns the time, or 0 if the logs were empty. */
+ *  Returns the time, or 0 if the logs were empty. */
 struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_reader *r, struct apus_dp_take *take);
 /** The same without a take. */
 void apus_dp_reader_fetch(struct apus_dp_reader *r);
@@ -80,13 +80,6 @@ static inline void apus_dp_reader_fetch_left(struct apus_dp_reader *r)
 /** True if the next record of a log is sure to become a sample. A condition is then true, although the record still
  *  waits for the direct path. */
 bool apus_dp_reader_has_sample_in_log(const struct apus_dp_reader *r);
-
-/* ---- direct.c ------------------------------------------------------------------------------- */
-
-/** Hands the next records of a log to a take. `until` is the position behind those that were there when the take
- *  began. Returns false, with nothing changed, if they need the history. */
-bool apus_dp_take_direct(struct apus_dp_shm_in *end, uint64_t until, struct apus_dp_take *take,
-			 struct apus_mono now);
 
 /* ---- access.c ------------------------------------------------------------------------------- */
 

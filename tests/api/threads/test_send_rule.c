@@ -9,6 +9,8 @@
 #include "dataplane/api/entity.h"
 #include "dataplane/worker/write_ring.h"
 
+#include <sys/param.h>
+
 #define SEND_NS 4000
 #define BURST   8
 

@@ -8,7 +8,12 @@
  *
  * Another process can change the log at any time. A payload is therefore parsed only in a copy, except for a short
  * key. A fixed layout needs no parsing, so it is copied once. The log's floor then validates all copies together.
+ *
+ * Only logs.c includes this file, so that a lone sample pays for no call in between.
  */
+#ifndef APUS_DATAPLANE_READER_DIRECT_H
+#define APUS_DATAPLANE_READER_DIRECT_H
+
 #include "dataplane/reader/lookup.h"
 #include "dataplane/reader/shm/record.h"
 #include "dataplane/reader/take/take.h"
@@ -28,10 +33,7 @@
 /* The arrays have an item for each listed record. */
 struct direct {
 	struct apus_dp_listing list;
-	uint32_t accepted_count; /* of the records, those that the filter passes… */
-	uint32_t result_count;   /* …and of these, those that KEEP_LAST does not replace */
-	bool is_noted;           /* the instances are not searched for */
-	uint64_t rejected;       /* a bit for each of the others */
+	uint64_t rejected;               /* a bit for each that the filter rejects */
 	struct apus_dp_slot *slots[RUN]; /* for loans */
 	struct apus_dp_lookup lookups[RUN];
 	uint8_t ranks[RUN]; /* how many later samples its instance has */
@@ -53,7 +55,8 @@ static APUS_ALWAYS_INLINE const uint8_t *own_payload(struct direct *d, uint32_t 
 	return copy;
 }
 
-static void release_slots(struct apus_dp_reader *r, struct direct *d, uint32_t count)
+static APUS_ALWAYS_INLINE void release_slots(struct apus_dp_reader *r, struct direct *d,
+					     uint32_t count)
 {
 	while (count)
 		apus_dp_slot_release(r, d->slots[--count]);
@@ -113,7 +116,6 @@ static APUS_ALWAYS_INLINE bool screen(struct apus_dp_reader_state *s, struct dir
 				return false;
 			if (word == APUS_DP_FILTER_REJECTED) {
 				d->rejected |= UINT64_C(1) << k;
-				d->accepted_count--;
 				continue;
 			}
 		}
@@ -208,10 +210,19 @@ static APUS_ALWAYS_INLINE uint32_t next_with_key(const struct direct *d, uint32_
 	return 0;
 }
 
+static APUS_ALWAYS_INLINE uint32_t count_accepted(const struct direct *d, uint32_t count,
+						  uint32_t steps)
+{
+	return steps & APUS_DP_STEP_FILTER && d->rejected
+		       ? count - (uint32_t)__builtin_popcountll(d->rejected)
+		       : count;
+}
+
 /* Orders the results as the history does: each instance keeps its newest `depth` samples, and those follow each
  * other, at the place of the oldest. Returns the number of results. */
 static APUS_ALWAYS_INLINE uint32_t group(struct apus_dp_instance *items, struct direct *d,
-					 uint32_t count, uint32_t depth, uint32_t steps)
+					 uint32_t count, uint32_t depth, uint32_t steps,
+					 bool is_noted)
 {
 	uint8_t later[RUN]; /* the next record of the instance, plus 1; 0: none */
 	uint32_t result_count = 0;
@@ -220,7 +231,7 @@ static APUS_ALWAYS_INLINE uint32_t group(struct apus_dp_instance *items, struct 
 	for (uint32_t k = count; k-- > 0;) {
 		if (is_rejected(d, k, steps))
 			continue;
-		if (d->is_noted) {
+		if (is_noted) {
 			later[k] = (uint8_t)next_with_key(d, k, count, steps);
 		} else {
 			later[k] = (uint8_t)items[instance_idx(d, k, steps)].selected;
@@ -235,7 +246,7 @@ static APUS_ALWAYS_INLINE uint32_t group(struct apus_dp_instance *items, struct 
 			d->order[result_count++] = (uint8_t)(next - 1);
 			placed |= UINT64_C(1) << (next - 1);
 		}
-		if (!d->is_noted)
+		if (!is_noted)
 			items[instance_idx(d, k, steps)].selected = 0;
 	}
 	return result_count;
@@ -269,12 +280,13 @@ static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
 /* Emits the results. is_grouped: group() has ordered them; otherwise they are the newest records. Returns false if
  * one does not become a value. */
 static APUS_ALWAYS_INLINE bool emit(struct apus_dp_reader_state *s, struct direct *d,
-				    uint32_t count, struct apus_dp_take *take, uint32_t steps,
-				    bool is_grouped, bool is_loan, struct apus_mono now)
+				    uint32_t count, uint32_t result_count,
+				    struct apus_dp_take *take, uint32_t steps, bool is_grouped,
+				    bool is_loan, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_history *h = &r->inbox.history;
-	const uint32_t result_count = d->result_count, first = take->count;
+	const uint32_t first = take->count;
 
 	for (uint32_t n = 0; n < result_count; n++) {
 		const uint32_t k = is_grouped ? d->order[n] : count - result_count + n;
@@ -288,7 +300,7 @@ static APUS_ALWAYS_INLINE bool emit(struct apus_dp_reader_state *s, struct direc
 				 is_grouped ? d->ranks[k] : count - 1 - k, now, info);
 		if (is_loan) {
 			apus_dp_history_pin(h, &h->instances.items[idx]);
-			d->slots[k]->holders++;
+			d->slots[k]->holders += count > 1; /* a lone loan takes the hold over */
 			apus_dp_loan_open(r, d->slots[k], idx, &take->loans[first + n]);
 			if (APUS_UNLIKELY(bytes >= APUS_DP_BORROW_MIN_BYTES))
 				apus_counter_add(&r->counters.lent, 1);
@@ -303,16 +315,18 @@ static APUS_ALWAYS_INLINE bool emit(struct apus_dp_reader_state *s, struct direc
 
 /* Books the records as received, and their samples as stored and taken. */
 static APUS_ALWAYS_INLINE void book(struct apus_dp_reader_state *s, const struct direct *d,
-				    uint32_t count, uint32_t steps, struct apus_mono now)
+				    uint32_t count, uint32_t result_count, uint32_t steps,
+				    bool is_noted, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_inbox *inbox = &r->inbox;
-	const uint32_t replaced = d->accepted_count - d->result_count;
+	const uint32_t accepted_count = count_accepted(d, count, steps);
+	const uint32_t replaced = accepted_count - result_count;
 
-	for (uint32_t k = 0; (d->is_noted || steps & APUS_DP_STEP_DEADLINE) && k < count; k++) {
+	for (uint32_t k = 0; (is_noted || steps & APUS_DP_STEP_DEADLINE) && k < count; k++) {
 		if (is_rejected(d, k, steps))
 			continue;
-		if (d->is_noted)
+		if (is_noted)
 			note(s, &d->lookups[k], now);
 		else
 			apus_dp_deadlines_activity(&inbox->history.instances.deadlines,
@@ -320,20 +334,20 @@ static APUS_ALWAYS_INLINE void book(struct apus_dp_reader_state *s, const struct
 	}
 	if (steps & APUS_DP_STEP_FILTER)
 		apus_counter_add(&r->counters.results[APUS_DP_REJECTED_FILTER],
-				 count - d->accepted_count);
+				 count - accepted_count);
 	if (APUS_UNLIKELY(replaced)) {
 		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_REPLACED, replaced);
 		apus_counter_add(&r->counters.results[APUS_DP_DISPLACED], replaced);
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 	}
-	if (d->accepted_count)
+	if (accepted_count)
 		apus_dp_admit_renew(inbox, &inbox->peers.peers[s->slot], now);
 	apus_dp_history_tick(&inbox->history, now);
-	inbox->counters.available += d->accepted_count;
-	apus_counter_add(&r->counters.results[APUS_DP_STORED], d->result_count);
-	apus_counter_add(&r->counters.express, count == 1 && d->result_count);
+	inbox->counters.available += accepted_count;
+	apus_counter_add(&r->counters.results[APUS_DP_STORED], result_count);
+	apus_counter_add(&r->counters.express, count == 1 && result_count);
 	apus_dp_listing_pass(s, &d->list, count);
-	apus_dp_shm_conclude(s, &(struct apus_dp_reception){.now = now, .news = d->accepted_count});
+	apus_dp_shm_conclude(s, &(struct apus_dp_reception){.now = now, .news = accepted_count});
 }
 
 /* ---- the path ------------------------------------------------------------------------------- */
@@ -347,37 +361,40 @@ static APUS_ALWAYS_INLINE bool deliver(struct apus_dp_reader_state *s, struct di
 	const uint32_t depth =
 		h->options.keep_all ? h->options.max_samples_per_instance : h->options.depth;
 	const bool is_grouped = count > 1 && steps & (APUS_DP_STEP_KEY | APUS_DP_STEP_FILTER);
+	uint32_t accepted_count,
+		result_count; /* the latter without those that KEEP_LAST replaces */
+	bool is_noted;
 
 	d->rejected = 0;
-	d->accepted_count = count;
 	if (steps & (APUS_DP_STEP_LIFESPAN | APUS_DP_STEP_FILTER | APUS_DP_STEP_KEY) &&
 	    !screen(s, d, count, steps, is_loan, now))
 		return false;
-	d->is_noted = !is_loan && may_note(s, d, count, take, steps);
-	if (!d->is_noted && !find_instances(s, d, count, steps))
+	is_noted = !is_loan && may_note(s, d, count, take, steps);
+	if (!is_noted && !find_instances(s, d, count, steps))
 		return false;
-	d->result_count = is_grouped   ? group(h->instances.items, d, count, depth, steps)
-			  : count == 1 ? d->accepted_count
-				       : MIN(d->accepted_count, depth);
-	if (h->options.keep_all && d->result_count < d->accepted_count)
+	accepted_count = count_accepted(d, count, steps);
+	result_count = is_grouped   ? group(h->instances.items, d, count, depth, steps, is_noted)
+		       : count == 1 ? accepted_count
+				    : MIN(accepted_count, depth);
+	if (h->options.keep_all && result_count < accepted_count)
 		return false; /* the history refuses some */
-	if (!emit(s, d, count, take, steps, is_grouped, is_loan, now))
+	if (!emit(s, d, count, result_count, take, steps, is_grouped, is_loan, now))
 		return false;
-	take->count += d->result_count;
-	book(s, d, count, steps, now);
+	take->count += result_count;
+	book(s, d, count, result_count, steps, is_noted, now);
 	return true;
 }
 
 /* True if the history would give the take these records and no others. It receives at least a run of them. */
 static APUS_ALWAYS_INLINE bool is_complete(const struct apus_dp_reader *r,
 					   const struct apus_dp_listing *list, uint64_t until,
-					   const struct apus_dp_take *take)
+					   const struct apus_dp_take *take, bool is_loan)
 {
 	const struct apus_dp_history *h = &r->inbox.history;
 
 	/* A loan keeps a slot, which the history would lack. */
 	if (!list->count ||
-	    h->loan_count + (take->loans ? 0 : take->count) + list->count > h->options.max_samples)
+	    h->loan_count + (is_loan ? 0 : take->count) + list->count > h->options.max_samples)
 		return false;
 	if (list->behind >= until)
 		return true;
@@ -400,7 +417,7 @@ static APUS_ALWAYS_INLINE bool take_records(struct apus_dp_shm_in *end, uint64_t
 
 	apus_dp_log_list(end, until, is_lone ? 1 : MIN(take->max - take->count, RUN), 0,
 			 is_loan ? UINT32_MAX : COPY_BYTES, &d.list);
-	if (!is_complete(r, &d.list, until, take))
+	if (!is_complete(r, &d.list, until, take, is_loan))
 		return false;
 	count = is_lone ? 1 : d.list.count;
 	if (steps & APUS_DP_STEP_FILTER &&
@@ -411,7 +428,8 @@ static APUS_ALWAYS_INLINE bool take_records(struct apus_dp_shm_in *end, uint64_t
 		return false;
 	is_delivered = deliver(s, &d, count, take, steps, is_loan, now);
 	if (is_loan) {
-		release_slots(r, &d, count);
+		if (count > 1 || !is_delivered || is_rejected(&d, 0, steps))
+			release_slots(r, &d, count);
 	} else if (APUS_UNLIKELY(!is_delivered)) {
 		take->has_failed = false;
 		take->arena = arena;
@@ -423,32 +441,45 @@ static APUS_ALWAYS_INLINE bool take_records(struct apus_dp_shm_in *end, uint64_t
 
 /* The compiler drops the loops from its copies for a lone record, and the stages from those for the usual topics. */
 static APUS_ALWAYS_INLINE bool specialise(struct apus_dp_shm_in *end, uint64_t until,
-					  struct apus_dp_take *take, bool is_lone, bool is_loan,
+					  struct apus_dp_take *take, uint32_t steps, bool is_lone,
 					  struct apus_mono now)
 {
-	const struct apus_dp_reader_state *s = end->state;
-	const uint32_t steps = s->reader->inbox.peers.peers[s->slot].steps;
+	until = is_lone ? end->log.next.position + 1 : until;
+	return take->loans ? take_records(end, until, take, steps, is_lone, true, now)
+			   : take_records(end, until, take, steps, is_lone, false, now);
+}
+
+static APUS_ALWAYS_INLINE uint32_t steps_of(const struct apus_dp_shm_in *end)
+{
+	return end->state->reader->inbox.peers.peers[end->state->slot].steps;
+}
+
+/* Hands the next records of a log to a take. `until` is the position behind those that were there when the take
+ * began. Returns false, with nothing changed, if they need the history. */
+static APUS_NOINLINE APUS_FLATTEN bool take_run(struct apus_dp_shm_in *end, uint64_t until,
+						struct apus_dp_take *take, struct apus_mono now)
+{
+	const uint32_t steps = steps_of(end);
+
+	if (steps & ~DIRECT_STEPS)
+		return false;
+	if (until == end->log.next.position + 1)
+		return specialise(end, until, take, steps, true, now);
+	return steps ? specialise(end, until, take, steps, false, now)
+		     : specialise(end, until, take, 0, false, now);
+}
+
+/* The same for one record. */
+static APUS_ALWAYS_INLINE bool take_lone(struct apus_dp_shm_in *end, struct apus_dp_take *take,
+					 struct apus_mono now)
+{
+	const uint32_t steps = steps_of(end);
 
 	if (!steps)
-		return take_records(end, until, take, 0, is_lone, is_loan, now);
-	if (is_lone && steps == APUS_DP_STEP_KEY)
-		return take_records(end, until, take, APUS_DP_STEP_KEY, true, is_loan, now);
-	return !(steps & ~DIRECT_STEPS) &&
-	       take_records(end, until, take, steps, is_lone, is_loan, now);
+		return specialise(end, 0, take, 0, true, now);
+	if (steps == APUS_DP_STEP_KEY)
+		return specialise(end, 0, take, APUS_DP_STEP_KEY, true, now);
+	return take_run(end, end->log.next.position + 1, take, now);
 }
 
-static APUS_NOINLINE bool take_run(struct apus_dp_shm_in *end, uint64_t until,
-				   struct apus_dp_take *take, struct apus_mono now)
-{
-	return take->loans ? specialise(end, until, take, false, true, now)
-			   : specialise(end, until, take, false, false, now);
-}
-
-bool apus_dp_take_direct(struct apus_dp_shm_in *end, uint64_t until, struct apus_dp_take *take,
-			 struct apus_mono now)
-{
-	if (until != end->log.next.position + 1)
-		return take_run(end, until, take, now);
-	return take->loans ? specialise(end, end->log.next.position + 1, take, true, true, now)
-			   : specialise(end, end->log.next.position + 1, take, true, false, now);
-}
+#endif
