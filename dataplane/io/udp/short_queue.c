@@ -63,6 +63,8 @@ static void set_limit(const struct apus_dp_udp *u, struct apus_dp_udp_drain *d, 
 	d->least_bytes =
 		(uint32_t)MIN(MAX(link_bytes, MAX(least_bytes, LEAST_MIN_BYTES)), LEAST_MAX_BYTES);
 	d->limit_bytes = MIN(2 * d->drained_bytes / d->pause_count, 2 * d->limit_bytes);
+	/* However late the sender wakes, a queue that stands must stay below CoDel's target. */
+	d->limit_bytes = (uint32_t)MIN(d->limit_bytes, 2 * link_bytes);
 	d->limit_bytes = MAX(MIN(d->limit_bytes, u->q.sndbuf_bytes / 2 * 3), d->least_bytes);
 	d->turn_bytes = is_fast ? 0 : MAX(d->limit_bytes / 4, d->least_bytes / 2);
 	d->pause_ns =
@@ -81,7 +83,7 @@ static void measure(const struct apus_dp_udp *u, struct apus_dp_udp_lane *lane, 
 	const bool is_too_low = bytes == 0 && ns < 2 * d->pause_ns;
 
 	d->drained_bytes += d->queued_bytes - MIN(bytes, d->queued_bytes);
-	d->drained_ns += MIN(ns, 2 * d->pause_ns);
+	d->drained_ns += bytes ? ns : MIN(ns, 2 * d->pause_ns);
 	if (++d->pause_count < PAUSES && !is_too_low)
 		return;
 	if (bytes >= d->limit_bytes) {
