@@ -38,9 +38,10 @@ def need_emulator(model):
 
 class Guest(World):
     """card: of DEVICES, or QEMU's name. It is bound for DPDK, and huge pages are reserved. kernel: more words for its
-    command line. second: another such card, whose cable is the tap `vc` with 10.79.0.2."""
+    command line. second: another such card, whose cable is the tap `vc` with 10.79.0.2.
+    Without for_dpdk, the card stays with the kernel, as eth1."""
 
-    def __init__(self, card, iommu=True, mtu=1500, ipv6=False, kernel="", second=False):
+    def __init__(self, card, iommu=True, mtu=1500, ipv6=False, kernel="", second=False, for_dpdk=True):
         self.card, self.iommu, self.mtu, self.kernel, self.second = card, iommu, mtu, kernel, second
         self.device = DEVICES.get(card, card)
         need_emulator(self.device.split(",")[0])
@@ -48,7 +49,11 @@ class Guest(World):
         try:
             self._boot()
             self._wire()
-            self._prepare()
+            self.shell(f"mount -t tmpfs scratch '{self.directory}'")
+            if for_dpdk:
+                self._prepare()
+            else:
+                self.shell(f"ip addr add {self.interface['a']}/24 dev eth1; ip link set eth1 up")
         except BaseException:
             self.close()
             raise
@@ -92,7 +97,6 @@ class Guest(World):
             self.shell("ip addr add 10.79.0.2/24 dev vc; ip link set dev vc up", "b")
 
     def _prepare(self):
-        self.shell(f"mount -t tmpfs scratch '{self.directory}'")
         # Debian's vfio has no mode without an IOMMU.
         self.bind("vfio-pci" if self.iommu else "uio_pci_generic")
         if self.second:

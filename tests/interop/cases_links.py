@@ -27,10 +27,10 @@ class Stream:
         self.net, self.count = net, count
         self.words = [reliability, size, count, hz]
 
-    def start(self, role, host, readers=0, settings=(), before=()):
+    def start(self, role, host, readers=0, settings=()):
         program = os.path.join(Paths.build, "tests", "interop", "frames")
-        return self.net.start([*before, program, role, *map(str, self.words + [readers]), *settings], f"frames {role}",
-                              host, stdin=True)
+        return self.net.start([program, role, *map(str, self.words + [readers]), *settings], f"frames {role}", host,
+                              stdin=True)
 
     def publish(self, readers, settings=()):
         """Returns the publisher's counters after its last write."""
