@@ -71,6 +71,21 @@ def orderly():
             wait_matched(peer.process, 0, 4)
 
 
+@case("departure/apus-exits")
+def exits():
+    """Peers unmatch the reader of a process that only calls exit(), although its lease lasts for minutes."""
+    with World() as world:
+        peers = [world.pub(impl, "Square", count=0, rate=10) for impl in ("cyclone", "fastdds")]
+        program = os.path.join(Paths.build, "tests", "interop", "peers", "peer-apus")
+        sub = world.start([program, "sub", "--topic", "Square", "--domain", str(world.domain), "--count", "0",
+                           "--interface", world.interface["b"], "--lease", "600", "--just-exit"], "apus sub", "b")
+        for peer in peers:
+            wait_matched(peer.process, 1)
+        sub.stop()
+        for peer in peers:
+            wait_matched(peer.process, 0)
+
+
 @case("departure/peer-killed", extended=True)
 def peer_killed():
     """Peers killed with SIGKILL vanish from Apus when their lease has passed."""

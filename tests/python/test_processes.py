@@ -102,8 +102,8 @@ def test_ctrl_c_ends_a_close_that_waits_for_a_slow_reader(desk, caplog):
             thread.start()
             writer.close()
             thread.join()
-        writer.close()
         is_closed.set()
+        writer.close()
         thread.join()
     assert until(lambda: "unacknowledged samples" in caplog.text)
 

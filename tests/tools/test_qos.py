@@ -152,7 +152,8 @@ class Profiles(unittest.TestCase):
                 ({"max_samples": 50000, "max_samples_per_instance": 7}, ["50000", "7"], None),
                 ({"max_instances": 10, "max_samples_per_instance": 500}, ["5000", "500"], None)):
             for side, entity in (("writer", writer_qos), ("reader", reader_qos)):
-                text = dds(profile("B", entity(limits(**given))), profile("P", entity(KEEP_ALL, RELIABLE), base_name="B"))
+                text = dds(profile("B", entity(limits(**given))),
+                           profile("P", entity(KEEP_ALL, RELIABLE), base_name="B"))
                 sections, report = self.convert(text, options=["--strict"], code=3 if reported else 0)
                 self.assertEqual([word_of(sections["[profile P]"], side, word)
                                   for word in ("max_samples", "max_samples_per_instance")], wanted)

@@ -42,6 +42,7 @@ static const char help[] =
 	"  --heartbeat MS           pub: heartbeat period (the vendor's default)\n"
 	"  --linger S               stay that long when finished (0)\n"
 	"  --timeout S              give up after (60)\n"
+	"  --just-exit              Apus: end without deleting anything\n"
 	"  --interface NAME|ADDR    (127.0.0.1)   --multicast|--peer ADDR   discovery (multicast)\n";
 
 static void wrong_usage(const char *program, const char *what, const char *value)
@@ -130,6 +131,7 @@ enum {
 	OPT_TIMEOUT,
 	OPT_INTERFACE,
 	OPT_MULTICAST,
+	OPT_JUST_EXIT,
 	OPT_PEER,
 	OPT_HELP,
 };
@@ -174,6 +176,7 @@ static const struct option long_options[] = {
 	{"timeout", required_argument, NULL, OPT_TIMEOUT},
 	{"interface", required_argument, NULL, OPT_INTERFACE},
 	{"multicast", no_argument, NULL, OPT_MULTICAST},
+	{"just-exit", no_argument, NULL, OPT_JUST_EXIT},
 	{"peer", required_argument, NULL, OPT_PEER},
 	{"help", no_argument, NULL, OPT_HELP},
 	{NULL, 0, NULL, 0},
@@ -235,6 +238,7 @@ static void parse_work(char **argv, int code, struct peer_options *o)
 	case OPT_TIMEOUT: o->timeout_s = seconds(argv, optarg); break;
 	case OPT_INTERFACE: o->interface = optarg; break;
 	case OPT_MULTICAST: o->multicast = true; break;
+	case OPT_JUST_EXIT: o->just_exits = true; break;
 	case OPT_PEER:
 		o->multicast = false;
 		append(argv, o->peers, &o->peer_count, optarg);

@@ -37,7 +37,7 @@ struct peer_options {
 	bool transient_local;
 	bool keep_all;
 	bool exclusive;
-	bool multicast;
+	bool multicast, just_exits;
 	const char *topic;
 	const char *interface; /* name or address */
 	const char *filter;    /* NULL = none; subscriber only */

@@ -333,6 +333,8 @@ int main(int argc, char **argv)
 	p.give_up_ns = peer_mono_ns() + (int64_t)(options.timeout_s * 1e9);
 	peer_print_ready(&options, "apus");
 	code = options.publish ? publish(&p) : options.joins ? join_repeatedly(&p) : subscribe(&p);
+	if (options.just_exits)
+		exit(code); /* its listeners still use `p` */
 	apus_participant_destroy(p.participant);
 	return code;
 }
