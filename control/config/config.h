@@ -189,7 +189,6 @@ struct apus_ctl_config {
 	int64_t wait_spin_ns;
 	bool worker_wakes;           /**< the worker thread wakes readers for a write */
 	bool batch_submessage;       /**< BURST is sent and announced */
-	int64_t nack_delay_ns;       /**< accepted without effect */
 	int64_t nack_group_delay_ns; /**< the same, if longer, for readers sent to in a group */
 	uint32_t
 		nack_group_readers; /**< that ask for a sample before it goes to the group; 0: never */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Warns of settings that have no effect with the others. Earlier releases accept them, so they are no error. */
+/* Warns of settings that have no effect with the others. They are no error. */
 #include "base/log.h"
 #include "control/config/internal.h"
 

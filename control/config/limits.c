@@ -361,19 +361,16 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	DURATION("ack.delay", "0ns", "0ns…1s", 0, SEC, ack_delay_ns,
 		 "Time that a reader waits before it answers a heartbeat, so that answers "
 		 "merge. Loss reports to Apus writers do not wait."),
-	DURATION("nack.delay", "0ns", "0ns…1s", 0, SEC, nack_delay_ns,
-		 "No effect: a writer repairs at once, and never repeats what is in flight."),
 	DURATION(
 		"nack.group_delay", "2ms", "0ns…1s", 0, SEC, nack_group_delay_ns,
-		"Time in which one multicast repair answers the requests of readers of other vendors "
-		"and of older releases."),
+		"Time in which one multicast repair answers the requests of readers of other vendors."),
 	NUMBER("nack.group_readers", "readers", "2", "0…65536", 0, 65536, nack_group_readers,
 	       "Readers that must request a sample before it is repaired by multicast. 0 turns "
 	       "off multicast repairs."),
 	DURATION(
 		"nack.suppression", "500us", "0ns…1s", 0, SEC, nack_suppression_ns,
 		"Least time before a writer repeats a repair that may still be in flight to a reader of "
-		"another vendor or an older release. 0 answers every request in full."),
+		"another vendor. 0 answers every request in full."),
 
 	DURATION(
 		"wait.spin", "30us", "0ns…1ms", 0, SEC / 1000, wait_spin_ns,

@@ -103,9 +103,7 @@ static void report_enclave(const struct apus_sec *s, struct report *r)
 
 		outdated += peer->renewal.is_owed && !peer->has_extensions;
 	}
-	explain(text,
-		"peers of another vendor or of Apus 0.3 (%u) know only the earlier credentials",
-		outdated);
+	explain(text, "peers of another vendor (%u) know only the earlier credentials", outdated);
 	if (outdated)
 		report_problem(r, text, "restart this program before those expire");
 }

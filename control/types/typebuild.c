@@ -180,7 +180,6 @@ static bool keep_dimensions(struct build *b, struct apus_type *type, const uint3
 	memcpy(all, dims, count * sizeof(*all));
 	memcpy(all + count, inner->dim_count ? inner->dims : &inner->bound,
 	       inner_count * sizeof(*all));
-	type->name = APUS_WIRE_LEARNED_ARRAY;
 	type->dims = all;
 	type->dim_count = count + inner_count;
 	return true;

@@ -256,7 +256,6 @@ struct apus_dp_queue_counters {
 	struct apus_counter rx_truncated;
 	struct apus_counter rx_starved; /* times reception stopped because all buffers were held */
 	struct apus_counter rx_errors;  /* unexpected errors of the kernel on receive */
-	struct apus_counter rx_placed;  /* always 0 */
 	struct apus_counter
 		tx_dropped; /* datagrams it refused (full buffer, no route, malformed) */
 	struct apus_counter

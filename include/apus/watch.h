@@ -35,7 +35,7 @@ APUS_API int apus_reader_set_watch_list(struct apus_reader *reader, const char *
 
 /**
  * Waits until all matched Apus writers apply the reader's current filter or watch list. Whatever they
- * write afterwards is judged by it. The call does not wait for other vendors, for releases before 0.3, or
+ * write afterwards is judged by it. The call does not wait for other vendors, or
  * for a writer whose liveliness lease has expired.
  *
  * timeout_ns: 0 polls; APUS_INFINITE_NS waits without limit.

@@ -135,15 +135,14 @@ def _compile(file: Path, options: list[str], output: str) -> None:
 
 
 def load_idl(file: StrPath, include: StrPath | Iterable[StrPath] = (), *, define: str | Iterable[str] = (),
-             extensibility: Extensibility = "final", legacy: bool = False) -> Any:
+             extensibility: Extensibility = "final") -> Any:
     """The types and constants of an IDL file, as the module that `apus-idlc --python` would write.
 
-    `define` has macros, as "NAME" or "NAME=VALUE". `extensibility` is for the types that state none. `legacy` reads
-    the file as release 0.4, which ignored //@key and similar notations.
+    `define` has macros, as "NAME" or "NAME=VALUE". `extensibility` is for the types that state none.
     """
     if extensibility not in EXTENSIBILITIES:
         raise ValueError(f"extensibility is one of {EXTENSIBILITIES}, not {extensibility!r}")
-    options = ["-x", extensibility, *["-flegacy-idl"] * legacy]
+    options = ["-x", extensibility]
     for flag, values in ("-I", _folders(include)), ("-D", [define] if isinstance(define, str) else define):
         options += [word for value in values for word in (flag, value)]  # idlc 0.10 crashes on many joined ones
     with tempfile.TemporaryDirectory() as folder:

@@ -68,14 +68,13 @@ def tables(apus: str) -> str:
     environment = {name: value for name, value in os.environ.items() if not name.startswith("APUS_")}
     listing = subprocess.run([apus, "config", "--json"], env=environment, check=True, stdout=subprocess.PIPE)
     settings = {setting["name"]: setting for setting in map(json.loads, listing.stdout.splitlines())}
-    idle = [name for name, setting in settings.items() if setting["help"].startswith("No effect")]
     text = heading("The settings that most users need") + "".join(row(settings[name]) for name in FIRST)
     for name, setting in settings.items():
         if name in SECTIONS:
             text += heading(SECTIONS[name])
-        if name not in (*FIRST, *idle):
+        if name not in FIRST:
             text += row(setting)
-    return text + "\n## Without effect\n\nThese are still accepted: " + ", ".join(f"`{name}`" for name in idle) + ".\n"
+    return text
 
 
 def main() -> int:

@@ -18,6 +18,11 @@ REMOVED = {line for line in RELEASE.with_name("removed.txt").read_text().splitli
 Symbol = collections.namedtuple("Symbol", "name version is_default is_function")
 
 
+def stored_lines(name):
+    """The lines of a file of the baseline that name nothing removed."""
+    return {line for line in (RELEASE / name).read_text().splitlines() if REMOVED.isdisjoint(line.split())}
+
+
 def run(*argv, **options):
     done = subprocess.run([str(word) for word in argv], capture_output=True, text=True, timeout=120, **options)
     assert done.returncode == 0, f"{' '.join(map(str, argv))}: exit code {done.returncode}\n{done.stdout}{done.stderr}"

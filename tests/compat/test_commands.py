@@ -22,7 +22,7 @@ import time
 from pathlib import Path
 
 import isolation
-from interface import FLEET_IDL, RELEASE, VERSION
+from interface import FLEET_IDL, VERSION, stored_lines
 
 PATIENCE_S = 30
 RED = '{"color":"RED","x":1,"y":2,"shapesize":3}'
@@ -230,7 +230,7 @@ def main():
     isolation.enter_or_skip()
     is_recording = sys.argv[-1] == "--record"
     programs = dict(zip(("apus", "shape_main", "dpdk"), map(os.path.abspath, sys.argv[1:4])))
-    stage = Stage(programs, None if is_recording else set((RELEASE / "names.txt").read_text().splitlines()))
+    stage = Stage(programs, None if is_recording else stored_lines("names.txt"))
     with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch):
         os.environ["XDG_RUNTIME_DIR"] = scratch
         Path("empty.conf").touch()

@@ -11,7 +11,7 @@ import enum
 import inspect
 import sys
 
-from interface import RELEASE, VERSION
+from interface import VERSION, stored_lines
 
 import apus
 
@@ -68,7 +68,7 @@ def breaks(then):
 
 
 def check():
-    then = set((RELEASE / "python.txt").read_text().splitlines())
+    then = stored_lines("python.txt")
     assert not breaks(then), f"programs of release {VERSION} break:\n" + "\n".join(breaks(then))
     apus.serialize = lambda renamed: None
     assert {line.split(":")[0] for line in breaks(then)} == {"now", "no longer"}, "missed a renamed parameter"

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 
-from interface import RELEASE, run
+from interface import RELEASE, REMOVED, run
 
 # For settings whose range is a description, by its first word. The values are only parsed.
 EXAMPLES = {
@@ -47,6 +47,7 @@ def record(apus):
 
 def check(apus):
     settings = [json.loads(line) for line in (RELEASE / "settings.jsonl").read_text().splitlines()]
+    settings = [setting for setting in settings if setting["name"] not in REMOVED]
     wrong = []
     for setting in settings:
         for value, then in setting["values"].items():

@@ -145,10 +145,6 @@ class Dialects(unittest.TestCase):
             self.assertRegex(subprocess.run([COMPILER, "s.idl"], cwd=self.folder, capture_output=True, text=True,
                                             timeout=60, check=True).stderr, notice)
 
-    def test_reading_of_release_0_4(self):
-        idl = '#pragma DCPS_DATA_KEY "m::S a"\nmodule m { struct S { long a; long b; //@Optional\n}; };'
-        self.assertEqual(self.source_of(idl, "--legacy-idl"), self.source_of(PLAIN))
-
     def test_constants_have_the_values_of_c(self):
         rows = list(enumerate((kind, text) for kind, texts in CONSTANTS.items() for text in texts))
         self.source_of("".join(f"const {kind} K{i} = {text};\n" for i, (kind, text) in rows) +

@@ -175,10 +175,10 @@ class UserFiles(unittest.TestCase):
         sample = {"a": "X", "b": ["X", "X"]}
         self.assertEqual(self.stream(["--idl", "s.idl", "-D", "N=2"], [], sample), sample)
 
-    def test_default_extensibility_and_old_reading(self):
-        self.write("a.idl", "struct S { long x; //@key\n};")
+    def test_default_extensibility(self):
+        self.write("a.idl", "struct S { long x; };")
         self.write("b.idl", "@mutable struct S { long x; };")
-        self.assertEqual(self.stream(["--idl", "a.idl", "--extensibility", "mutable", "--legacy-idl"],
+        self.assertEqual(self.stream(["--idl", "a.idl", "--extensibility", "mutable"],
                                      ["--idl", "b.idl"], {"x": 1}), {"x": 1})
 
     def test_name_on_the_wire(self):

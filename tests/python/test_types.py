@@ -123,9 +123,8 @@ def test_idl_of_another_vendor_loads_with_its_options():
                                "const M BOTH = P | Q;\n"
                                "@data_representation(XCDR2) struct U { @default(X) B b; @default(BOTH) M m; };")
     identity = apus.load_idl("new.idl").T.__apus_type__.identity
-    for legacy in (True, False):
-        module = apus.load_idl("old.idl", define="N=2", extensibility="appendable", legacy=legacy)
-        assert (module.T.__apus_type__.identity == identity) != legacy
+    module = apus.load_idl("old.idl", define="N=2", extensibility="appendable")
+    assert module.T.__apus_type__.identity == identity
     value = apus.deserialize(module.U, apus.serialize(module.U()))
     assert (module.B.Y, module.BOTH, value.b, value.m) == (-1, 3, module.B.X, 3)
 

@@ -9,7 +9,6 @@
 struct idl_options {
 	struct option_list include_dirs, macros;
 	const char *extensibility;
-	bool legacy;
 };
 
 #define IDL_OPTION(name, argument, help, kind, tag, offset, member) \
@@ -24,10 +23,7 @@ struct idl_options {
 			   OPTION_LIST, 'D', offset, macros),                                    \
 		IDL_OPTION("extensibility", "KIND",                                              \
 			   "of IDL types that state none: final (default), appendable, mutable", \
-			   OPTION_TEXT, 0, offset, extensibility),                               \
-		IDL_OPTION("legacy-idl", NULL,                                                   \
-			   "read IDL as release 0.4, which ignored //@key and the like",         \
-			   OPTION_FLAG, 0, offset, legacy)
+			   OPTION_TEXT, 0, offset, extensibility)
 
 static inline struct idl_input idl_input_of(const char *path, const struct idl_options *options)
 {
@@ -36,8 +32,7 @@ static inline struct idl_input idl_input_of(const char *path, const struct idl_o
 				  .include_dir_count = options->include_dirs.count,
 				  .macros = options->macros.items,
 				  .macro_count = options->macros.count,
-				  .extensibility = options->extensibility,
-				  .legacy = options->legacy};
+				  .extensibility = options->extensibility};
 }
 
 #endif

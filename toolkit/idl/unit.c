@@ -112,7 +112,7 @@ bool idl_unit_compile(struct idl_unit *unit, const struct idl_input *input,
 	*unit = (struct idl_unit){0};
 	if (!idl_preprocess(input, &tokens, &unit->includes))
 		return false;
-	if (!idl_outline_build(&unit->outline, &tokens, input->legacy))
+	if (!idl_outline_build(&unit->outline, &tokens))
 		return false;
 	text = idl_outline_text(&unit->outline, NULL);
 	if (!text || idl_create_pstate(FLAGS, NULL, &unit->pstate) != IDL_RETCODE_OK)

@@ -33,7 +33,6 @@ static const char help[] =
 	"  -I DIRECTORY             look for included files there too\n"
 	"  -D NAME[=VALUE]          define a macro\n"
 	"  -x, --extensibility KIND  of types that state none: final (default), appendable, mutable\n"
-	"  --legacy-idl             read as release 0.4, which ignored //@key and similar notations\n"
 	"  --qualified-labels       put the name of its enum before each label in C\n"
 	"  --msg-path DIRECTORY     look for PKG/msg/NAME.msg there\n"
 	"  -o DIRECTORY             write there (default: the current directory)\n"
@@ -158,7 +157,7 @@ static void write_depfile(const struct job *job)
 static bool is_back_end_flag(const char *word)
 {
 	return strcmp(word, "--cpp") == 0 || strcmp(word, "--python") == 0 ||
-	       strcmp(word, "--legacy-idl") == 0 || strcmp(word, "--qualified-labels") == 0;
+	       strcmp(word, "--qualified-labels") == 0;
 }
 
 /* Copies the words that are for idlc to `passed`, and returns their number. */

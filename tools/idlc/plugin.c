@@ -28,7 +28,7 @@ __attribute__((visibility("default"))) int generate(const idl_pstate_t *pstate,
 						    const idlc_generator_config_t *config);
 
 static struct idl_input input;
-static int wants_python, wants_cpp, wants_legacy, wants_qualified_labels;
+static int wants_python, wants_cpp, wants_qualified_labels;
 
 /* Without -b, an absolute path keeps the directories of the input out of the output's name. */
 static const char *output_name(const idlc_generator_config_t *config, const char *extension)
@@ -220,12 +220,6 @@ const idlc_option_t **generator_options(void)
 		 "Write a Python module in place of C."},
 		{IDLC_FLAG, {.flag = &wants_cpp}, 'f', "cpp", "", "Also write C++ types."},
 		{IDLC_FLAG,
-		 {.flag = &wants_legacy},
-		 'f',
-		 "legacy-idl",
-		 "",
-		 "Read the file as Apus 0.4 did."},
-		{IDLC_FLAG,
 		 {.flag = &wants_qualified_labels},
 		 'f',
 		 "qualified-labels",
@@ -244,7 +238,6 @@ int generate(const idl_pstate_t *pstate, const idlc_generator_config_t *config)
 	struct idl_unit unit = {0};
 	bool good;
 
-	input.legacy = wants_legacy;
 	good = input.path && idl_unit_compile(&unit, &input, pstate) && translate(&unit, config);
 	idl_unit_fini(&unit);
 	if (good)

@@ -72,7 +72,7 @@ static void copy_key(const char *from, const char *to)
 	free(text);
 }
 
-/* A new CA goes last, because Apus 0.3 and other vendors may read only the first. */
+/* A new CA goes last, because other vendors may read only the first. */
 static void edit_cas(const char *path, X509 *ca, bool adds)
 {
 	STACK_OF(X509) *all = load_certificates(path);

@@ -118,9 +118,6 @@ static int resolve_array(struct resolver *r)
 		result = read_index(r, &index);
 		if (result < 0)
 			return result;
-		if (i == 0 && index < type->bound && (r->at == r->bytes || r->text[r->at] != '[') &&
-		    type->name && strcmp(type->name, APUS_WIRE_LEARNED_ARRAY) == 0)
-			return descend(r, position, index, type->element);
 		if (index >= size)
 			return refuse(r, APUS_ELIMIT, start, r->at, "outside the array");
 		at = at * size + index;

@@ -21,10 +21,6 @@
 
 #include <apus/type.h>
 
-/** The name of an array that was built from a TypeObject. Up to release 0.3 such an array had one dimension,
- *  so a path may also give one row-major index for it. */
-#define APUS_WIRE_LEARNED_ARRAY "learned"
-
 /** Parts of a path; apus_type_check() allows 16 levels of types, and each kind of part ends one. */
 #define APUS_WIRE_PATH_DEPTH 18
 /** Fields one walk may find. */

@@ -18,7 +18,6 @@ static struct apus_counter *counter_of(struct apus_ctl_shm_counters *c, int why)
 	case APUS_SHM_MATCHES: return &c->by_matches;
 	case APUS_SHM_SIZE: return &c->by_size;
 	case APUS_SHM_MEMORY: return &c->by_memory;
-	case APUS_SHM_SILENT: return &c->by_silent;
 	case APUS_SHM_REFUSED: return &c->by_refused;
 	default: return NULL; /* the other participant is on another host, or is leaving */
 	}

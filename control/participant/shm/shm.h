@@ -19,7 +19,7 @@ struct apus_ctl_shm_counters {
 	struct apus_counter
 		fallbacks; /**< matches with such a participant that go by the network, and by reason: */
 	struct apus_counter by_version, by_user, by_directory, by_unreachable, by_readers,
-		by_matches, by_size, by_memory, by_silent, by_refused;
+		by_matches, by_size, by_memory, by_refused;
 	struct apus_counter deaths;    /**< processes found dead */
 	struct apus_counter malformed; /**< connections closed for what they said */
 };

@@ -56,8 +56,6 @@ struct Printer {
 	{
 		if constexpr (std::is_arithmetic_v<T>) {
 			out << +value;
-		} else if constexpr (!has_text<T>) {
-			out << '?'; /* from a header that an older release has generated */
 		} else if constexpr (std::is_enum_v<T>) {
 			if (const char *label = Text<T>::label(value))
 				out << label;

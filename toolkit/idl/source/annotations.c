@@ -164,12 +164,12 @@ void idl_drop_annotation(struct idl_lexeme *at)
 /* ---- spelling ---- */
 
 /* NULL for an annotation that changes no type. */
-static const char *standard_name(const char *name, bool legacy)
+static const char *standard_name(const char *name)
 {
 	for (const char *const *known = meaningful; *known; known++)
 		if (strcasecmp(*known, name) == 0)
 			return *known;
-	for (size_t i = 0; !legacy && i < sizeof(other_names) / sizeof(other_names[0]); i++)
+	for (size_t i = 0; i < sizeof(other_names) / sizeof(other_names[0]); i++)
 		if (strcasecmp(other_names[i][0], name) == 0)
 			return other_names[i][1];
 	return NULL;
@@ -177,7 +177,7 @@ static const char *standard_name(const char *name, bool legacy)
 
 bool idl_changes_type(const char *name)
 {
-	return standard_name(name, false) != NULL;
+	return standard_name(name) != NULL;
 }
 
 static void respell_kind(struct idl_lexeme *argument)
@@ -195,7 +195,6 @@ static void respell_kind(struct idl_lexeme *argument)
 struct cleaner {
 	struct idl_lexeme *start, *to; /* the tokens that are kept */
 	void *quiet;                   /* tree of the names that are declared, or were warned of */
-	bool legacy;
 };
 
 static int compare_names(const void *a, const void *b)
@@ -207,7 +206,7 @@ static int compare_names(const void *a, const void *b)
 static bool respell(struct cleaner *c, struct idl_lexeme *at)
 {
 	struct idl_lexeme *argument = idl_annotation_argument(at);
-	const char *name = at[1].text, *standard = standard_name(name, c->legacy);
+	const char *name = at[1].text, *standard = standard_name(name);
 	const char *bare = strchr(name, ':') ? strrchr(name, ':') + 1 : name;
 
 	if (!standard) {
@@ -355,9 +354,9 @@ static struct idl_lexeme *read_annotation(struct cleaner *c, struct idl_lexeme *
 	return end;
 }
 
-void idl_clean_annotations(struct idl_tokens *tokens, bool legacy)
+void idl_clean_annotations(struct idl_tokens *tokens)
 {
-	struct cleaner c = {.start = tokens->at, .to = tokens->at, .legacy = legacy};
+	struct cleaner c = {.start = tokens->at, .to = tokens->at};
 	struct idl_lexeme *from = tokens->at;
 
 	while (from->kind != IDL_END) {

@@ -8,9 +8,9 @@
 /**
  * Removes the annotations that do not change a type, and warns of unknown ones. The tokens of the
  * others get `in_annotation` and the standard spelling. Those from comments (comments.h) move in
- * front of their declaration. `legacy`: see struct idl_input.
+ * front of their declaration.
  */
-void idl_clean_annotations(struct idl_tokens *tokens, bool legacy);
+void idl_clean_annotations(struct idl_tokens *tokens);
 
 /** True if an annotation of this name, in any known spelling, changes a type. */
 bool idl_changes_type(const char *name);

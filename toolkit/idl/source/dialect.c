@@ -92,18 +92,18 @@ static bool is_needless(const struct idl_item *item, struct idl_lexeme *at, stru
 	return idl_token_is(name, "default");
 }
 
-static const char *remedy_for(const struct idl_outline *o, struct idl_lexeme *at)
+static const char *remedy_for(struct idl_lexeme *at)
 {
 	if (idl_token_is(at + 1, "bit_set"))
 		return "declare a bitmask";
 	if (idl_token_is(at + 1, "try_construct"))
 		return "remove it, so that a sample that does not fit is discarded";
 	if (idl_token_is(at + 1, "non_serialized") && idl_is_annotated(at, "non_serialized"))
-		return o->legacy ? NULL : "remove the member";
+		return "remove the member";
 	return NULL;
 }
 
-void idl_adapt_annotations(const struct idl_outline *o, struct idl_item *item)
+void idl_adapt_annotations(struct idl_item *item)
 {
 	const struct idl_field *next = item->fields;
 
@@ -118,10 +118,10 @@ void idl_adapt_annotations(const struct idl_outline *o, struct idl_item *item)
 			continue;
 		if (is_needless(item, t, field && t < field->type ? field->type : NULL))
 			idl_drop_annotation(t);
-		else if (remedy_for(o, t))
+		else if (remedy_for(t))
 			idl_leave_out(item, t,
 				      idl_printf("%s%s@%s not supported: %s",
 						 field ? field->name : "", field ? ": " : "",
-						 t[1].text, remedy_for(o, t)));
+						 t[1].text, remedy_for(t)));
 	}
 }

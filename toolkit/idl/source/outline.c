@@ -115,7 +115,7 @@ static bool split(struct idl_outline *o)
 			module = add_item(o, module, t, head + 3);
 			depth++;
 			idl_name_module(module);
-			idl_adapt_annotations(o, module);
+			idl_adapt_annotations(module);
 			t = head + 3;
 		} else {
 			t = add_item(o, module, t, declaration_end(t))->end;
@@ -159,12 +159,12 @@ static bool inherit_problem(struct idl_item *item)
 	return item->problem != NULL;
 }
 
-bool idl_outline_build(struct idl_outline *o, const struct idl_tokens *tokens, bool legacy)
+bool idl_outline_build(struct idl_outline *o, const struct idl_tokens *tokens)
 {
 	struct idl_item *item;
 
-	*o = (struct idl_outline){.tokens = *tokens, .legacy = legacy};
-	idl_clean_annotations(&o->tokens, legacy);
+	*o = (struct idl_outline){.tokens = *tokens};
+	idl_clean_annotations(&o->tokens);
 	simplify(o);
 	if (!split(o))
 		return false;
@@ -176,7 +176,7 @@ bool idl_outline_build(struct idl_outline *o, const struct idl_tokens *tokens, b
 		if (inherit_problem(item))
 			continue;
 		idl_compute_values(o, item);
-		idl_adapt_annotations(o, item);
+		idl_adapt_annotations(item);
 	}
 	if (!idl_apply_pragmas(o))
 		return false;

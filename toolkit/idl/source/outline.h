@@ -93,14 +93,13 @@ struct idl_outline {
 	struct idl_item *first_sorted, *last_sorted;
 	struct idl_pragma *pragmas;
 	void *names, *labels; /* trees of symbols by scoped name */
-	bool legacy;          /* see struct idl_input */
 };
 
 /**
  * Takes over the tokens, and changes some. Returns false after a message on standard error.
  * Call idl_outline_fini() in either case, before idl_free_all().
  */
-bool idl_outline_build(struct idl_outline *outline, const struct idl_tokens *tokens, bool legacy);
+bool idl_outline_build(struct idl_outline *outline, const struct idl_tokens *tokens);
 void idl_outline_fini(struct idl_outline *outline);
 
 /** The declaration that `name` means in `module`, or NULL. */

@@ -18,7 +18,7 @@ void idl_resolve_names(struct idl_outline *outline);
 /** values.c: computes an item's constants, labels, bounds and defaults. Those it uses come first. */
 void idl_compute_values(const struct idl_outline *outline, struct idl_item *item);
 /** dialect.c: honours, hides or refuses the annotations that the front end cannot take. */
-void idl_adapt_annotations(const struct idl_outline *outline, struct idl_item *item);
+void idl_adapt_annotations(struct idl_item *item);
 /** pragmas.c: sets `is_key` of the fields that pragmas name. Returns false after a message. */
 bool idl_apply_pragmas(struct idl_outline *outline);
 /** text.c: gives names, keys and wide strings their text for the front end. */

@@ -211,7 +211,7 @@ static void read_pragma(const struct idl_outline *o, const struct idl_pragma *pr
 	const bool is_whole = name && strcmp(name, "keylist") == 0;
 	struct idl_item *item;
 
-	if (!name || idl_is_among(name, harmless) || (o->legacy && !is_whole))
+	if (!name || idl_is_among(name, harmless))
 		return;
 	if (!idl_is_among(name, of_types)) {
 		idl_warn(&pragma->line, "the unknown #%s %s is ignored", directive, name);
@@ -250,7 +250,7 @@ bool idl_apply_pragmas(struct idl_outline *o)
 	for (const struct idl_key_paths *list = lists; list; list = list->next)
 		if (!verify(list))
 			return false;
-	for (struct idl_item *item = o->first; item && lists && !o->legacy; item = item->next)
+	for (struct idl_item *item = o->first; item && lists; item = item->next)
 		if (has_field(item, has_narrowed_key))
 			idl_leave_out(item, item->head,
 				      "@key takes a whole struct, and a pragma only a part of it: "

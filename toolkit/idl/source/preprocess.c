@@ -165,7 +165,7 @@ static void copy_lines(struct stage *s, const struct copy *c, char *text, FILE *
 	}
 }
 
-static char *read_source(const char *path, bool legacy)
+static char *read_source(const char *path)
 {
 	static const char byte_order_mark[] = "\xef\xbb\xbf";
 	size_t bytes;
@@ -183,15 +183,14 @@ static char *read_source(const char *path, bool legacy)
 		text += strlen(byte_order_mark);
 	for (char *at = text; (at = strchr(at, '\r')); at++)
 		*at = at[1] == '\n' ? '\r' : '\n';
-	if (!legacy)
-		idl_expose_comments(path, text);
+	idl_expose_comments(path, text);
 	idl_blank_comments(text);
 	return text;
 }
 
 static bool write_copy(struct stage *s, const struct copy *c)
 {
-	char *text = read_source(c->path, s->input->legacy), *copied = NULL;
+	char *text = read_source(c->path), *copied = NULL;
 	size_t bytes;
 	FILE *out = text ? open_memstream(&copied, &bytes) : NULL;
 	bool good;

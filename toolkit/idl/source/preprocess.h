@@ -13,9 +13,6 @@ struct idl_input {
 	const char *const *macros; /* -D */
 	uint32_t macro_count;
 	const char *extensibility; /* of types that state none, as idlc's -x; NULL: final */
-	/* Reads as release 0.4 did, which ignored annotations in comments, those of XTypes 1.1 and
-	 * the pragmas of OpenDDS, and left arithmetic to the front end. */
-	bool legacy;
 };
 
 /** An `#include` of the main file. */

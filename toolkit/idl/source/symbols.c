@@ -393,8 +393,7 @@ static void read_references(const struct idl_outline *o, struct idl_item *item)
 		else if (t->kind == IDL_WORD)
 			read_word(o, t, t->in_annotation || p.in_value || p.in_label);
 		else if (t->kind == IDL_VALUE && t->text[0] == 'L' &&
-			 (o->legacy ||
-			  !idl_evaluate_tokens(t, false, &(struct idl_lexeme *){0}).kind))
+			 !idl_evaluate_tokens(t, false, &(struct idl_lexeme *){0}).kind)
 			idl_leave_out(
 				item, t,
 				"wide literals not supported, except one character up to U+FFFF");

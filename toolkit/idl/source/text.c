@@ -14,7 +14,7 @@ struct printer {
 	const struct idl_item *module; /* the innermost that is open */
 	const struct idl_lexeme *last;
 	int column;
-	bool markers, legacy;
+	bool markers;
 };
 
 static const char *text_of(const struct idl_lexeme *t)
@@ -158,8 +158,7 @@ static void print_tokens(struct printer *p, const struct idl_item *item)
 			p->column += fprintf(p->out, "%*s", (int)t->column - p->column, "");
 		else if (p->column > 1 && !t->glued)
 			p->column += fprintf(p->out, " ");
-		p->column += fprintf(p->out, "%s%s", t->prefix ? t->prefix : "",
-				     p->legacy ? t->text : text_of(t));
+		p->column += fprintf(p->out, "%s%s", t->prefix ? t->prefix : "", text_of(t));
 	}
 }
 
@@ -181,7 +180,7 @@ static void enter_module(struct printer *p, const struct idl_item *module)
 
 static void print_items(FILE *out, const struct idl_outline *o, bool markers)
 {
-	struct printer p = {.out = out, .markers = markers, .legacy = o->legacy};
+	struct printer p = {.out = out, .markers = markers};
 
 	for (const struct idl_item *item = o->first_sorted; item; item = item->next_sorted)
 		if (item->is_printed) {

@@ -94,8 +94,6 @@ static struct idl_value fold(const struct idl_outline *o, struct idl_lexeme *fir
 
 	if (type.bits && !idl_convert_integer(&value, type.bits, type.is_signed))
 		return (struct idl_value){0};
-	if (o->legacy)
-		return value;
 	if (type.bits) {
 		idl_replace_tokens(first, end, integer_text(value.integer));
 		first->kind = IDL_VALUE;
