@@ -27,7 +27,7 @@ foreach module : modules + [python_lib, mcap_lib]
   wheel_objects += module.extract_all_objects(recursive: true)
 endforeach
 wheel_deps = [threads]
-foreach name : ['md', 'xxhash', 'zstd', 'lz4', 'deflate'] + (liburing.found() ? ['uring'] : [])
+foreach name : ['md', 'xxhash', 'zstd', 'lz4', 'deflate', 'nettle'] + (liburing.found() ? ['uring'] : [])
   archive = cc.find_library(name, static: true, required: false)
   wheel_deps += archive.found() ? archive : cc.find_library(name, required: false)
 endforeach

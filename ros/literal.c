@@ -8,6 +8,7 @@
 
 #include "ros/error.h"
 #include "ros/msg.h"
+#include "base/shared/encoding.h"
 
 static int store_integer(const struct apus_type *type, const char *text, void *image)
 {
@@ -63,29 +64,18 @@ static int store_float(const struct apus_type *type, const char *text, void *ima
 static int store_wstring(struct apus_ros_types *types, const struct apus_type *type,
 			 const char *text, struct apus_sequence *image)
 {
-	uint32_t *units = apus_ros_allocate(types, strlen(text) * sizeof(*units)), count = 0;
+	uint32_t *units = apus_ros_allocate(types, strlen(text) * sizeof(*units));
+	ssize_t count;
 
 	if (!units)
 		return APUS_ENOMEM;
-	for (const uint8_t *at = (const uint8_t *)text; *at;) {
-		uint32_t code = *at++;
-		int more = (code >= 0xc0) + (code >= 0xe0) + (code >= 0xf0);
-
-		if (more > 0)
-			code &= 0x3fU >> more;
-		for (; more > 0; more--) {
-			if ((*at & 0xc0) != 0x80)
-				return apus_ros_fail(APUS_EINVAL, "the string is not UTF-8");
-			code = code << 6 | (*at++ & 0x3fU);
-		}
-		if (code >= 0x10000)
-			units[count++] = 0xd800 + ((code - 0x10000) >> 10);
-		units[count++] = code >= 0x10000 ? 0xdc00 + (code & 0x3ff) : code;
-	}
+	count = apus_to_utf16(text, strlen(text), units, true);
+	if (count < 0)
+		return apus_ros_fail(APUS_EINVAL, "the string is not UTF-8");
 	if (type->bound > 0 && count > type->bound)
 		return apus_ros_fail(APUS_EINVAL, "the string exceeds its bound of %u",
 				     type->bound);
-	*image = (struct apus_sequence){.length = count, .data = units};
+	*image = (struct apus_sequence){.length = (uint32_t)count, .data = units};
 	return 0;
 }
 

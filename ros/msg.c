@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parses the text of a .msg, .srv or .action file into a descriptor with the layout of a C struct. */
 #include "ros/msg.h"
+#include "base/shared/encoding.h"
 
 #include <ctype.h>
 #include <stdalign.h>
@@ -281,8 +282,7 @@ int apus_ros_parse(struct apus_ros_types *types, const char *name, const char *o
 	size_t lines = 1;
 	int rc;
 
-	if (strncmp(text, "\xef\xbb\xbf", 3) == 0)
-		text += 3;
+	text += apus_mark_bytes(text);
 	for (const char *at = text; *at && lines < CONSTANTS_MAX; at++)
 		lines += *at == '\n' || (*at == '\r' && at[1] != '\n');
 	copy = apus_ros_copy(types, text, strlen(text));

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The toolkit: what the commands, the store and the Python package share. It uses the public API only.
 subdir('mcap')
+base64_dep = dependency('nettle')
 idl_args = have_idl ? ['-DAPUS_HAVE_IDL'] : []
 idl_deps = have_idl ? [declare_dependency(link_with: idl_types_lib, dependencies: idl_front)] : []
 toolkit_lib = static_library('apus_toolkit',
@@ -10,4 +11,4 @@ toolkit_lib = static_library('apus_toolkit',
   'common/options.c', 'common/qos_words.c', 'common/ros.c', 'common/session.c', 'common/terminal.c', 'common/text.c',
   'common/watch_file.c', 'common/words.c',
   'json/base64.c', 'json/emit.c', 'json/json.c', 'json/out.c',
-  include_directories: root, implicit_include_directories: false, c_args: idl_args, dependencies: jansson)
+  include_directories: root, implicit_include_directories: false, c_args: idl_args, dependencies: [jansson, base64_dep])

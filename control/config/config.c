@@ -5,6 +5,7 @@
  * A value is checked completely before it is stored. Files and the environment are in load.c.
  */
 #include "control/config/config.h"
+#include "base/shared/units.h"
 
 #include "base/shared/cancel.h"
 #include "base/atomics.h"
@@ -54,85 +55,16 @@ static bool parse_number(const char *text, int64_t *out)
 	return true;
 }
 
-static const struct {
-	const char *name;
-	int64_t ns;
-} duration_units[] = {
-	{"h", 3600 * APUS_NS_PER_SEC}, {"min", 60 * APUS_NS_PER_SEC}, {"s", APUS_NS_PER_SEC},
-	{"ms", APUS_NS_PER_MS},        {"us", APUS_NS_PER_US},        {"ns", 1},
-};
-
-static int64_t unit_ns(const char *name)
-{
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(duration_units); i++)
-		if (strcmp(name, duration_units[i].name) == 0)
-			return duration_units[i].ns;
-	return 0;
-}
-
-/* Reads "12.345" into a whole part and billionths; returns what follows, NULL if it is no number. */
-static const char *parse_decimal(const char *text, int64_t *whole, int64_t *billionths)
-{
-	int64_t scale = APUS_NS_PER_SEC;
-
-	if (!isdigit((unsigned char)*text))
-		return NULL;
-	*whole = *billionths = 0;
-	for (; isdigit((unsigned char)*text); text++) {
-		if (__builtin_mul_overflow(*whole, 10, whole) ||
-		    __builtin_add_overflow(*whole, *text - '0', whole))
-			return NULL;
-	}
-	if (*text != '.')
-		return text;
-	for (text++; isdigit((unsigned char)*text); text++) {
-		scale /= 10;
-		if (scale == 0)
-			return NULL;
-		*billionths += scale * (*text - '0');
-	}
-	return scale == APUS_NS_PER_SEC ? NULL : text;
-}
-
 int apus_ctl_duration_parse(const char *text, int64_t *ns_out)
 {
-	int64_t whole, billionths, unit, ns;
-	__int128 part;
-	const char *rest;
-
-	if (strcmp(text, "inf") == 0) {
-		*ns_out = APUS_INFINITE_NS;
-		return 0;
-	}
-	rest = parse_decimal(text, &whole, &billionths);
-	unit = rest ? unit_ns(rest) : 0;
-	if (!unit || __builtin_mul_overflow(whole, unit, &ns))
-		return APUS_EINVAL;
-	/* 10^9 billionths of an hour exceed 64 bits; a fraction of a nanosecond is refused. */
-	part = (__int128)billionths * unit;
-	if (part % APUS_NS_PER_SEC ||
-	    __builtin_add_overflow(ns, (int64_t)(part / APUS_NS_PER_SEC), &ns) ||
-	    ns == APUS_INFINITE_NS)
-		return APUS_EINVAL;
-	*ns_out = ns;
-	return 0;
+	return apus_parse_duration(text, ns_out) ? 0 : APUS_EINVAL;
 }
 
 int apus_ctl_duration_format(int64_t ns, char *text_out, size_t text_bytes)
 {
-	int written;
-	size_t i = 0;
-
-	if (ns == APUS_INFINITE_NS) {
-		written = snprintf(text_out, text_bytes, "inf");
-	} else {
-		/* The largest unit that divides it; zero is "0ns". */
-		while (ns == 0 ? duration_units[i].ns > 1 : ns % duration_units[i].ns != 0)
-			i++;
-		written = snprintf(text_out, text_bytes, "%lld%s",
-				   (long long)(ns / duration_units[i].ns), duration_units[i].name);
-	}
-	return written < 0 || (size_t)written >= text_bytes ? APUS_ELIMIT : 0;
+	return (size_t)apus_format_duration(ns, "0ns", text_out, text_bytes) >= text_bytes
+		       ? APUS_ELIMIT
+		       : 0;
 }
 
 /* ---- lists -------------------------------------------------------------------------------------- */

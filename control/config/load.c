@@ -9,6 +9,7 @@
 #include "control/config/ros_security.h"
 #include "base/shared/cancel.h"
 #include "base/error.h"
+#include "base/shared/encoding.h"
 
 #include "base/log.h"
 
@@ -20,7 +21,6 @@
 #include <unistd.h>
 
 #define FILE_BYTES_MAX (1 << 20)
-#define BOM            "\xef\xbb\xbf"
 #define PREFIX         "APUS_"
 #define PREFIX_BYTES   (sizeof(PREFIX) - 1)
 #define VARIABLE_BYTES 80
@@ -120,38 +120,6 @@ static int out_of_memory(struct apus_ctl_complaint to)
 
 /* --- the text of a file ------------------------------------------------------------------------ */
 
-static char *put_utf8(char *out, uint32_t code)
-{
-	static const uint8_t marks[] = {0x00, 0xc0, 0xe0, 0xf0};
-	int more = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-
-	*out++ = (char)(marks[more] | code >> 6 * more);
-	while (more-- > 0)
-		*out++ = (char)(0x80 | (code >> 6 * more & 0x3f));
-	return out;
-}
-
-/* `in` starts with a byte order mark. Returns the length of the result. */
-static size_t from_utf16(const uint8_t *in, size_t bytes, char *out)
-{
-	size_t high = in[0] == 0xff;
-	uint32_t surrogate = 0;
-	char *at = out;
-
-	for (size_t i = 2; i + 1 < bytes; i += 2) {
-		uint32_t code = (uint32_t)in[i + high] << 8 | in[i + 1 - high];
-
-		if ((code & 0xfc00) == 0xd800)
-			surrogate = 0x10000 + ((code & 0x3ff) << 10);
-		else
-			at = put_utf8(at, (code & 0xfc00) == 0xdc00 ? surrogate + (code & 0x3ff)
-								    : code);
-		if ((code & 0xfc00) != 0xd800)
-			surrogate = 0;
-	}
-	return (size_t)(at - out);
-}
-
 /* Reads a file into the draft, as UTF-8 with a final NUL. */
 static int read_text(struct draft *d, const char *path, char **text_out,
 		     struct apus_ctl_complaint to)
@@ -176,13 +144,17 @@ static int read_text(struct draft *d, const char *path, char **text_out,
 		return apus_ctl_complain(to, APUS_EINVAL, "%.200s: exceeds %d bytes", path,
 					 FILE_BYTES_MAX);
 	if (bytes >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0)) {
-		d->converted = malloc(bytes / 2 * 3 + 1);
+		const size_t room = bytes / 2 * 3;
+
+		d->converted = malloc(room + 1);
 		if (!d->converted)
 			return out_of_memory(to);
-		bytes = from_utf16((const uint8_t *)text, bytes, d->converted);
+		/* A shell appends a newline of one byte. */
+		bytes = (size_t)apus_recode("UTF-8//IGNORE", "UTF-16", text, bytes / 2 * 2,
+					    d->converted, room);
 		text = d->converted;
 	}
-	if (memchr(text, 0, bytes))
+	if (bytes == SIZE_MAX || memchr(text, 0, bytes))
 		return apus_ctl_complain(to, APUS_EINVAL, "%.200s: is not text; save it as UTF-8",
 					 path);
 	text[bytes] = 0;
@@ -200,7 +172,7 @@ static char *next_line(char **rest)
 	*rest = end + (*end != 0) + (end[0] == '\r' && end[1] == '\n');
 	*end = 0;
 	/* Files that were joined have a byte order mark in the middle, too. */
-	return strncmp(line, BOM, 3) == 0 ? line + 3 : line;
+	return line + apus_mark_bytes(line);
 }
 
 static char *without_comment(char *text)

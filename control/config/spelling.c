@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The ways in which people write values and names, reduced to the one that the parser knows. */
 #include "control/config/internal.h"
+#include "base/shared/units.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -63,40 +64,15 @@ static void join_unit(char *text)
 		memmove(end, unit, strlen(unit) + 1);
 }
 
-/* Bytes of a unit such as "m", "mb" or "mib", all powers of 1024; 0 for any other text. */
-static uint64_t unit_bytes(const char *unit)
-{
-	static const char prefixes[] = "kmgt";
-	const char *prefix = *unit ? strchr(prefixes, *unit) : NULL;
-
-	if (!prefix)
-		return strcmp(unit, "b") == 0 || strcmp(unit, "bytes") == 0;
-	if (unit[1] && strcmp(unit + 1, "b") != 0 && strcmp(unit + 1, "ib") != 0)
-		return 0;
-	return UINT64_C(1) << 10 * (prefix - prefixes + 1);
-}
-
 /* Rewrites "1.5m" as a whole number of the setting's unit, if it is one. */
 static void convert_size(const struct apus_ctl_setting *s, char text[APUS_CTL_SPELLING_BYTES])
 {
-	size_t length = strspn(text, DIGITS ".");
-	unsigned __int128 value = 0, divisor = strcmp(s->shown.unit, "MiB") == 0 ? 1U << 20 : 1;
-	uint64_t multiple = unit_bytes(text + length);
-	bool is_fraction = false;
+	const int64_t divisor = strcmp(s->shown.unit, "MiB") == 0 ? 1 << 20 : 1;
+	int64_t bytes;
 
-	if ((divisor == 1 && strcmp(s->shown.unit, "bytes") != 0) || !multiple || length == 0 ||
-	    length > 18 || text[0] == '.' || strchr(text, '.') != strrchr(text, '.'))
-		return;
-	for (size_t i = 0; i < length; i++) {
-		if (text[i] != '.') {
-			value = value * 10 + (unsigned)(text[i] - '0');
-			divisor *= is_fraction ? 10 : 1;
-		}
-		is_fraction |= text[i] == '.';
-	}
-	value *= multiple;
-	if (value % divisor == 0 && value / divisor <= INT64_MAX)
-		snprintf(text, APUS_CTL_SPELLING_BYTES, "%lld", (long long)(value / divisor));
+	if ((divisor > 1 || strcmp(s->shown.unit, "bytes") == 0) && *apus_unit_of(text) &&
+	    apus_parse_size(text, &bytes) && bytes % divisor == 0)
+		snprintf(text, APUS_CTL_SPELLING_BYTES, "%lld", (long long)(bytes / divisor));
 }
 
 const char *apus_ctl_setting_respell(const struct apus_ctl_setting *setting, const char *value,

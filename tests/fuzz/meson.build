@@ -66,7 +66,7 @@ if is_variable('idl_outputs')
     executable('fuzz_' + name, shapes_files, include_directories: [root, include_directories('../idlc')],
       implicit_include_directories: false,
       c_args: [fuzz_flags, '-DAPUS_CODECS=0'], link_args: fuzz_flags, link_with: fuzz_cdr_lib,
-      dependencies: [libmd, jansson])
+      dependencies: [libmd, jansson, base64_dep])
   endforeach
   executable('fuzz_codec', 'fuzz_codec.c', codec_comparison, random_types,
     include_directories: [root, include_directories('../idlc/codec')], implicit_include_directories: false,

@@ -2,11 +2,8 @@
 /* Untrusted names and large numbers, made fit for output; see display.h. */
 #include "toolkit/common/display.h"
 
-#include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/shared/utf8.h"
 
@@ -76,27 +73,4 @@ void print_json_text(FILE *to, const char *text)
 	}
 	putc_unlocked('"', to);
 	funlockfile(to);
-}
-
-bool text_to_size(const char *text, uint64_t *bytes_out)
-{
-	static const char prefixes[] = "KMGT";
-	const char *prefix;
-	unsigned shift = 0;
-	uint64_t number;
-	char *end;
-
-	errno = 0;
-	number = strtoull(text, &end, 10);
-	if (!isdigit((uint8_t)*text) || errno != 0)
-		return false;
-	prefix = *end ? strchr(prefixes, toupper((uint8_t)*end)) : NULL;
-	if (prefix) {
-		shift = 10 * (unsigned)(prefix - prefixes + 1);
-		end += strcasecmp(end + 1, "iB") == 0 ? 2 : 1;
-	}
-	if ((*end && strcasecmp(end, "B") != 0) || number > (uint64_t)INT64_MAX >> shift)
-		return false;
-	*bytes_out = number << shift;
-	return true;
 }

@@ -18,7 +18,4 @@ const char *shown_bytes(uint64_t bytes);
 /** Prints a JSON string of any length. Bytes that are not UTF-8 become U+FFFD. */
 void print_json_text(FILE *to, const char *text);
 
-/** Reads a size: a whole number, alone or with K, M, G or T (powers of 1024) and "B" or "iB". */
-bool text_to_size(const char *text, uint64_t *bytes_out);
-
 #endif

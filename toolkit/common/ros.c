@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The conventions of ROS 2 and rosbag2; see ros.h. */
 #include "toolkit/common/ros.h"
+#include "base/shared/encoding.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -112,7 +113,7 @@ static bool print_file(struct parts *p, const struct apus_type *type, const char
 	if (!file)
 		return false;
 	while (getline(&line, &room, file) > 0) {
-		const char *text = line + (strncmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
+		const char *text = line + apus_mark_bytes(line);
 
 		/* A CR without LF ends a line, too. */
 		while (*text) {

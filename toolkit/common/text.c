@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Numbers and durations as text; see text.h. */
 #include "toolkit/common/text.h"
+#include "base/shared/units.h"
 
 #include <apus/core.h>
 
-#include <ctype.h>
-#include <stdio.h>
 #include <string.h>
-
-#define NS_PER_SEC INT64_C(1000000000)
 
 /** Longest word words_are_near() looks at; longer ones are near nothing. */
 #define WORD_BYTES_MAX 40
@@ -35,98 +32,19 @@ bool text_to_number(const char *text, int64_t min, int64_t max, int64_t *value_o
 	return true;
 }
 
-/* Reads "12.345" in units of unit_ns; `rest` receives what follows. A fraction of a nanosecond and what
- * exceeds 64 bits are refused. */
-static bool read_decimal(const char *text, int64_t unit_ns, const char **rest, int64_t *ns_out)
-{
-	int64_t whole = 0, billionths = 0, scale = NS_PER_SEC;
-	__int128 total;
-
-	if (!isdigit((unsigned char)*text))
-		return false;
-	for (; isdigit((unsigned char)*text); text++)
-		if (__builtin_mul_overflow(whole, 10, &whole) ||
-		    __builtin_add_overflow(whole, *text - '0', &whole))
-			return false;
-	if (*text == '.') {
-		if (!isdigit((unsigned char)*++text))
-			return false;
-		for (; isdigit((unsigned char)*text); text++) {
-			scale /= 10;
-			billionths += scale * (*text - '0');
-			if (scale == 0)
-				return false;
-		}
-	}
-	total = (__int128)billionths * unit_ns;
-	if (total % NS_PER_SEC)
-		return false;
-	total = total / NS_PER_SEC + (__int128)whole * unit_ns;
-	if (total >= APUS_INFINITE_NS)
-		return false;
-	*rest = text;
-	*ns_out = (int64_t)total;
-	return true;
-}
-
 bool text_to_seconds(const char *text, int64_t *ns_out)
 {
-	const char *rest;
-	int64_t ns;
-
-	if (!read_decimal(text, NS_PER_SEC, &rest, &ns) || *rest)
-		return false;
-	*ns_out = ns;
-	return true;
+	return !*apus_unit_of(text) && apus_parse_scaled(text, APUS_SECOND_NS, ns_out);
 }
-
-/* Largest first, as duration_to_text() tries them. */
-static const struct {
-	const char *name;
-	int64_t ns;
-} units[] = {
-	{"h", 3600 * NS_PER_SEC},
-	{"min", 60 * NS_PER_SEC},
-	{"s", NS_PER_SEC},
-	{"ms", 1000000},
-	{"us", 1000},
-	{"ns", 1},
-};
-
-#define UNIT_COUNT (sizeof(units) / sizeof(units[0]))
 
 bool text_to_duration(const char *text, int64_t *ns_out)
 {
-	const char *unit = text + strspn(text, "0123456789."), *rest;
-	int64_t ns;
-
-	if (strcmp(text, "inf") == 0) {
-		*ns_out = APUS_INFINITE_NS;
-		return true;
-	}
-	for (size_t i = 0; i < UNIT_COUNT; i++) {
-		if (strcmp(unit, units[i].name) != 0)
-			continue;
-		if (!read_decimal(text, units[i].ns, &rest, &ns) || rest != unit)
-			return false;
-		*ns_out = ns;
-		return true;
-	}
-	return false;
+	return apus_parse_duration(text, ns_out);
 }
 
 const char *duration_to_text(int64_t ns, char text_out[DURATION_TEXT_BYTES])
 {
-	size_t i = 0;
-
-	if (ns == APUS_INFINITE_NS)
-		return strcpy(text_out, "inf");
-	if (ns == 0)
-		return strcpy(text_out, "0s");
-	while (ns % units[i].ns != 0)
-		i++;
-	snprintf(text_out, DURATION_TEXT_BYTES, "%lld%s", (long long)(ns / units[i].ns),
-		 units[i].name);
+	apus_format_duration(ns, "0s", text_out, DURATION_TEXT_BYTES);
 	return text_out;
 }
 

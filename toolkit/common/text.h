@@ -18,7 +18,7 @@
 /** Reads a decimal integer, with "-" if negative, that lies in min…max. */
 bool text_to_number(const char *text, int64_t min, int64_t max, int64_t *value_out);
 
-/** Reads a decimal number of seconds, "2" or "0.25", with at most nine decimals, as nanoseconds. */
+/** Reads a decimal number of seconds, "2" or "0.25", as whole nanoseconds. */
 bool text_to_seconds(const char *text, int64_t *ns_out);
 
 /** Reads a duration with its unit (ns us ms s min h; decimals allowed), or "inf" for

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The watch list of `apus sub --watch`; see watch_file.h. */
 #include "toolkit/common/watch_file.h"
+#include "base/shared/encoding.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -13,14 +14,13 @@
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
 
-#define FILE_BYTES_MAX  ((size_t)4 << 20)
-#define WARNINGS_MAX    5
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define FILE_BYTES_MAX ((size_t)4 << 20)
+#define WARNINGS_MAX   5
 
 /* Blanks around a key, empty lines and lines that begin with # do not count. */
 static void split(struct watch_file *f)
 {
-	char *rest = f->text + (strncmp(f->text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0);
+	char *rest = f->text + apus_mark_bytes(f->text);
 
 	for (uint32_t number = 1; *rest; number++) {
 		char *line = rest, *end = line + strcspn(line, "\r\n");
@@ -49,7 +49,8 @@ static const char *oddity_of(const char *key)
 	if (strpbrk(key, ",;\t"))
 		return "the separator";
 	/* A no-break space, a zero-width space, or the mark of a file that was appended. */
-	if (strstr(key, "\xc2\xa0") || strstr(key, "\xe2\x80\x8b") || strstr(key, BYTE_ORDER_MARK))
+	if (strstr(key, "\xc2\xa0") || strstr(key, "\xe2\x80\x8b") ||
+	    strstr(key, APUS_BYTE_ORDER_MARK))
 		return "an invisible character";
 	return NULL;
 }

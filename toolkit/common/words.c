@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Option values that several commands share; see words.h. */
 #include "toolkit/common/words.h"
+#include "base/shared/units.h"
 
 #include <string.h>
 
@@ -11,11 +12,13 @@
 int read_size(const char *option, const char *text, uint64_t min, uint64_t max, uint64_t *bytes_out)
 {
 	uint64_t bytes;
+	int64_t size;
 
 	if (!text)
 		return EXIT_DONE;
-	if (!text_to_size(text, &bytes))
+	if (!apus_parse_size(text, &size))
 		return complain("--%s %s: not a size such as 4096, 64K, 100M or 2G", option, text);
+	bytes = (uint64_t)size;
 	if (bytes < min || bytes > max)
 		return complain("--%s %s: should be at %s %s", option, text,
 				bytes < min ? "least" : "most",

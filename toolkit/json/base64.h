@@ -18,7 +18,7 @@ void base64_encode(const uint8_t *data, size_t bytes, char *out);
 
 /**
  * Decodes exactly `length` characters. out: room for length / 4 * 3 bytes.
- * False unless the text is canonical: padded, no other characters, unused bits zero.
+ * False unless the text is padded, and its unused bits are zero.
  */
 bool base64_decode(const char *text, size_t length, uint8_t *out, size_t *bytes_out);
 

@@ -10,6 +10,7 @@
 #include "toolkit/json/json.h"
 #include "toolkit/json/base64.h"
 #include "toolkit/json/value.h"
+#include "base/shared/encoding.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
@@ -25,7 +26,6 @@
 #define ESCAPED       "\001\001"
 #define ESCAPE_JSON   "\\u0001"
 #define BIG_DIGITS    19
-#define BOM           "\xef\xbb\xbf"
 
 /* State of one parse. `path` names the value being read ("in.v[2].p"), for messages. */
 struct reader {
@@ -463,20 +463,12 @@ static int read_elements(struct reader *r, const struct apus_type *element, cons
 	return rc;
 }
 
-static void store_unit(void *units, bool is_ros, size_t idx, uint32_t unit)
-{
-	if (is_ros)
-		((uint32_t *)units)[idx] = unit;
-	else
-		((uint16_t *)units)[idx] = (uint16_t)unit;
-}
-
 /* UTF-8, which the JSON library has checked, to UTF-16. */
 static int read_wstring(struct reader *r, const struct apus_type *type, const json_t *json,
 			struct apus_sequence *value)
 {
-	size_t length, count = 0;
-	const uint8_t *text = (const uint8_t *)text_of(json, &length);
+	size_t length, count;
+	const char *text = text_of(json, &length);
 	const bool is_ros = apus_ros_is_wstring(type);
 	const uint32_t unit_bytes = is_ros ? sizeof(uint32_t) : sizeof(uint16_t);
 	const uint32_t per_unit = unit_bytes / type->element->size_bytes; /* elements */
@@ -489,17 +481,10 @@ static int read_wstring(struct reader *r, const struct apus_type *type, const js
 	units = arena_take(r, length * unit_bytes, unit_bytes);
 	if (!units)
 		return APUS_ELIMIT;
-	for (size_t i = 0; i < length;) {
-		const int more = (text[i] >= 0xc0) + (text[i] >= 0xe0) + (text[i] >= 0xf0);
-		uint32_t code = text[i++] & (more ? 0x3f >> more : 0x7f);
-
-		for (int k = 0; k < more; k++)
-			code = code << 6 | (text[i++] & 0x3f);
-		if (code >= 0x10000)
-			store_unit(units, is_ros, count++, 0xd800 + ((code - 0x10000) >> 10));
-		store_unit(units, is_ros, count++,
-			   code >= 0x10000 ? 0xdc00 + (code & 0x3ff) : code);
-	}
+	count = (size_t)apus_to_utf16(text, length, units, is_ros);
+	if (count == SIZE_MAX)
+		return refuse(r,
+			      "the C library cannot convert to UTF-16; install its gconv modules");
 	if (type->bound && count > type->bound / per_unit)
 		return refuse(r, "%zu UTF-16 units, at most %" PRIu32 " allowed", count,
 			      type->bound / per_unit);
@@ -762,7 +747,7 @@ static char *mark_big_integers(const char *text)
 
 static json_t *parse(struct reader *r, const char *text)
 {
-	char *marked = mark_big_integers(text + (strncmp(text, BOM, 3) == 0 ? 3 : 0));
+	char *marked = mark_big_integers(text + apus_mark_bytes(text));
 	json_error_t problem;
 	json_t *json;
 

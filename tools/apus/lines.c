@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lines from a slow descriptor; see lines.h. */
 #include "tools/apus/lines.h"
+#include "base/shared/encoding.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -10,7 +11,6 @@
 #include "toolkit/common/terminal.h"
 
 #define FIRST_CAPACITY 65536u
-#define BOM            "\xef\xbb\xbf"
 
 /* Makes room for one byte at least, and one more for the NUL of a last line without newline. */
 static bool make_room(struct lines *l)
@@ -115,7 +115,7 @@ static char *cut(struct lines *l)
 	l->last = 0;
 	l->in_string = l->is_escaped = false;
 	line += *line == '\n';
-	return strncmp(line, BOM, 3) == 0 ? line + 3 : line;
+	return line + apus_mark_bytes(line);
 }
 
 enum lines_result lines_next(struct lines *l, struct session *session, char **line_out)

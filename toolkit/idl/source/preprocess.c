@@ -10,6 +10,7 @@
  * `idlc -E` exits with 0 whatever went wrong, so only its messages tell of an error.
  */
 #include "toolkit/idl/source/preprocess.h"
+#include "base/shared/encoding.h"
 
 #include "toolkit/idl/names.h"
 #include "toolkit/idl/source/comments.h"
@@ -167,7 +168,6 @@ static void copy_lines(struct stage *s, const struct copy *c, char *text, FILE *
 
 static char *read_source(const char *path)
 {
-	static const char byte_order_mark[] = "\xef\xbb\xbf";
 	size_t bytes;
 	char *text = idl_read_file(path, &bytes);
 
@@ -179,8 +179,7 @@ static char *read_source(const char *path)
 		fprintf(stderr, "%s: the file has NUL bytes; save it as UTF-8\n", path);
 		return NULL;
 	}
-	if (strncmp(text, byte_order_mark, strlen(byte_order_mark)) == 0)
-		text += strlen(byte_order_mark);
+	text += apus_mark_bytes(text);
 	for (char *at = text; (at = strchr(at, '\r')); at++)
 		*at = at[1] == '\n' ? '\r' : '\n';
 	idl_expose_comments(path, text);
