@@ -13,9 +13,8 @@
 #include <apus/log.h>         /* the causes of errors */
 
 /* Waiting for events. */
-#include <apus/status.h>   /* statuses and listeners */
-#include <apus/waitset.h>  /* waiting for several entities */
-#include <apus/progress.h> /* waiting in an event loop */
+#include <apus/status.h>  /* statuses and listeners */
+#include <apus/waitset.h> /* waiting for several entities */
 
 /* Choosing what a reader gets. */
 #include <apus/filter.h>       /* SQL filters */
@@ -37,15 +36,18 @@
 #include <apus/ros.h>       /* ROS 2 nodes */
 #include <apus/udp.h>       /* your own datagrams on the same network port */
 
-/* For tools, bridges and language bindings. */
+/* For tools and bridges. */
 #include <apus/type.h>
 #include <apus/observe.h>
-#include <apus/stats.h>
 #include <apus/diagnose.h>
-#include <apus/host.h>
 #include <apus/raw.h>
-#include <apus/store.h>
+
+/* Internal: these serve Apus's own store, commands and bindings. */
+#include <apus/host.h>
+#include <apus/progress.h>
 #include <apus/relay.h>
 #include <apus/ros_context.h>
+#include <apus/stats.h>
+#include <apus/store.h>
 
 #endif

@@ -35,6 +35,8 @@ APUS_API int apus_participant_diagnose(struct apus_participant *participant, int
 				       void (*visit)(const struct apus_finding *, void *),
 				       void *user);
 
+/* ---- internal: for `apus nictest` ---- */
+
 enum apus_nic_result {
 	APUS_NIC_PASSED = 0,
 	APUS_NIC_FAILED = 1,

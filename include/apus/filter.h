@@ -54,6 +54,7 @@ struct apus_filter;
  * error_out (may be NULL) is written only when APUS_EFILTER is returned.
  * Returns 0; APUS_EFILTER if the expression is invalid or over a limit; APUS_EINVAL for NULL arguments
  * or a malformed descriptor; APUS_ENOMEM. Any thread; allocates and frees; does not block.
+ * In new code, call the more general apus_filter_open_with().
  */
 APUS_API int apus_filter_check(const struct apus_type *type, const char *expression,
 			       const char *const *parameters, uint32_t parameter_count,
@@ -63,6 +64,7 @@ APUS_API int apus_filter_check(const struct apus_type *type, const char *express
  * Says what an expression compiles to, for people: a line for each field, each test with where it leads, how
  * the cost of a sample grows, and what an index of many filters would hold it by. Otherwise as
  * apus_filter_check(); APUS_ELIMIT if `text_bytes` is too small (the text is cut then).
+ * In new code, call the more general apus_filter_describe_with().
  */
 APUS_API int apus_filter_describe(const struct apus_type *type, const char *expression,
 				  const char *const *parameters, uint32_t parameter_count,
@@ -72,6 +74,7 @@ APUS_API int apus_filter_describe(const struct apus_type *type, const char *expr
 /**
  * Compiles an expression. Arguments and errors as apus_filter_check().
  * On success `*filter_out` is the caller's and must be closed; it borrows the type, nothing else.
+ * In new code, call the more general apus_filter_open_with().
  */
 APUS_API int apus_filter_open(const struct apus_type *type, const char *expression,
 			      const char *const *parameters, uint32_t parameter_count,

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * Internal: this header serves `apus shm`. Applications do not need it.
+ *
  * What participants of this host and user share memory with: asked of themselves, through the sockets of the directory
  * in which they meet (setting `shm.directory`), and what dead ones have left there. No participant is needed to ask.
  *

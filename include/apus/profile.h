@@ -31,6 +31,8 @@ extern "C" {
 APUS_API int apus_qos_from_profile(const struct apus_participant *participant, const char *name,
 				   bool is_writer, struct apus_qos *qos_out);
 
+/* ---- internal: for the commands and the language bindings ---- */
+
 /** The profiles and rules of the settings files. NULL is the empty set. */
 struct apus_profiles;
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * Internal: this header serves the language bindings. Applications do not need it.
+ *
  * Waiting in steps, for event loops and language bindings.
  *
  * An event loop makes a waiting call with a timeout of 0. If the call times out, the loop arms a notifier,

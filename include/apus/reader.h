@@ -226,12 +226,14 @@ APUS_API int apus_read(struct apus_reader *reader, struct apus_sample *samples_o
 /* ---- instances ---- */
 
 /** apus_take() and apus_read() of the first instance behind `previous` (APUS_INSTANCE_NONE: the first of all)
- *  that has what `select` asks for; select->instance must be APUS_INSTANCE_NONE. */
+ *  that has what `select` asks for; select->instance must be APUS_INSTANCE_NONE.
+ *  In new code, call the more general apus_take() with `next_instance`. */
 APUS_API int apus_take_next_instance(struct apus_reader *reader, struct apus_sample *samples_out,
 				     uint32_t max, apus_instance previous,
 				     const struct apus_select *select);
 
-/** The same, reading. */
+/** The same, reading.
+ *  In new code, call the more general apus_read() with `next_instance`. */
 APUS_API int apus_read_next_instance(struct apus_reader *reader, struct apus_sample *samples_out,
 				     uint32_t max, apus_instance previous,
 				     const struct apus_select *select);

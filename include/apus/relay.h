@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * Internal: this header serves `apus worker`. Applications do not need it.
+ *
  * The I/O daemon (`apus worker`): it owns the queues of the network and serves applications of this host and user
  * that are configured with `transport = worker`. Nothing else changes for them.
  *

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * Internal: this header serves the ROS plug-in. Applications do not need it.
+ *
  * What a ROS client library needs beyond <apus/ros.h>: many nodes in one participant, services with any
  * QoS, and messages that the caller serialises. The rmw plug-in is built on this header.
  * Errors and thread rules are those of <apus/ros.h>. A type may be apus_type_opaque(), with a `type_name`.

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * Internal: this header serves the monitoring commands. Applications do not need it.
+ *
  * The counters of a running participant or I/O daemon, read by another process. They come from a file
  * (setting `stats.file`), or on request from a participant's socket, which apus_stats_find() locates.
  *

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * Internal: this header serves the store. Applications do not need it.
+ *
  * What a durability service such as `apus store` is built from: raw readers that acknowledge after a
  * commit, and feeds, which give stored changes to one reader under their original identities.
  */

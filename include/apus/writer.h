@@ -137,19 +137,22 @@ enum apus_change {
 };
 
 /** Like apus_write(), for a change of instance state: only the key members of `sample` matter unless
- *  kind is APUS_ALIVE. source_time_ns: wall clock ns, or APUS_TIME_NOW. */
+ *  kind is APUS_ALIVE. source_time_ns: wall clock ns, or APUS_TIME_NOW.
+ *  In new code, call the more general apus_write_with(). */
 APUS_API int apus_write_as(struct apus_writer *writer, const void *sample, enum apus_change kind,
 			   int64_t source_time_ns);
 
 /** Like apus_write_as(), for a change that answers the sample `related_seq` (> 0) of `related_writer`
- *  (PID_RELATED_SAMPLE_IDENTITY): a reader can select by it. */
+ *  (PID_RELATED_SAMPLE_IDENTITY): a reader can select by it.
+ *  In new code, call the more general apus_write_with(). */
 APUS_API int apus_write_related(struct apus_writer *writer, const void *sample,
 				enum apus_change kind, int64_t source_time_ns,
 				const struct apus_guid *related_writer, int64_t related_seq);
 
 /** Writes an already serialised sample (CDR with encapsulation header, either byte order). Errors as
  *  apus_write(); APUS_EENCODING also if it is no sample of the type, or in another representation than the
- *  writer offers (the first of its QoS): its readers may not understand that. */
+ *  writer offers (the first of its QoS): its readers may not understand that.
+ *  In new code, call the more general apus_write_cdr_with(). */
 APUS_API int apus_write_cdr(struct apus_writer *writer, const void *payload, size_t payload_bytes);
 
 /* ---- loans: writing without a copy ---- */

@@ -15,6 +15,8 @@ DECLARATION = re.compile(rf"(?:^(?=/\*\*)({COMMENT})\s*)?^APUS_API\s+([^;(]*?\b(
 DEFINITION = re.compile(rf"(?:^{COMMENT}\n)?^(?:struct|enum|union) (apus_\w+) \{{.*?^\}};", re.S | re.M)
 # A comment that starts like this relies on the comment before it.
 RELATIVE = re.compile(r"(The same|The like|Likewise)\b")
+# A header is internal as a whole, or from such a heading on.
+INTERNAL = re.compile(r"^ \* Internal:|^/\* ---- internal:", re.M)
 SUMMARY_COLUMNS = 100
 
 
@@ -25,6 +27,7 @@ class Call:
     comment: str
     header: Path
     based_on: Optional["Call"]
+    is_internal: bool
 
 
 def plain(comment: str) -> str:
@@ -38,14 +41,22 @@ def header_comment(text: str) -> str:
     return plain(re.findall(COMMENT, text, re.S)[1])
 
 
+def internal_start(source: str) -> int:
+    """Where the declarations begin that serve only Apus's own store, commands and bindings."""
+    found = INTERNAL.search(source)
+    return found.start() if found else len(source)
+
+
 def calls_of(header: Path) -> Iterator[Call]:
     source, base = header.read_text(encoding="utf-8"), None
-    for comment, prototype, name in DECLARATION.findall(source):
+    for found in DECLARATION.finditer(source):
+        comment, prototype, name = found.groups("")
         text = plain(comment)
         if not text and not base:
             text = header_comment(source)
         is_relative = not text or bool(RELATIVE.match(text))
-        call = Call(name, " ".join(prototype.split()), text, header, base if is_relative else None)
+        call = Call(name, " ".join(prototype.split()), text, header, base if is_relative else None,
+                    found.start() > internal_start(source))
         base = base if is_relative else call
         yield call
 
@@ -66,7 +77,7 @@ def synopsis_of(call: Call) -> str:
 
 
 def page_of(call: Call, names: set[str], definitions: dict[str, str], example: str) -> Page:
-    page = Page(call.name, 3, summary_of(call))
+    page = Page(call.name, 3, "internal: " * call.is_internal + summary_of(call))
     page.section("LIBRARY")
     page.text("libapus (`pkg-config --cflags --libs apus`)")
     page.section("SYNOPSIS")
