@@ -219,7 +219,7 @@ class Losses(Case):
     def test_sub_ends_with_the_total_of_its_losses(self):
         for topic, words, remedy in (("Full", ["--qos", "max_samples=8"], "raise max_samples"),
                                      ("Replaced", ["--qos", "history=keep_last:1"], "history=keep_all"),
-                                     ("Default", [], "raise max_samples"),
+                                     ("Default", [], "read the output faster"),
                                      ("Unread", ["--qos", "max_samples=5000,max_samples_per_instance=5000"],
                                       "read the output faster")):
             sub = self.burst(topic, [shape(x=n) for n in range(5000)], *words)
