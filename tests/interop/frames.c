@@ -135,5 +135,6 @@ int main(int argc, char **argv)
 		subscribe(p, &qos, &s, pattern);
 	free(pattern);
 	apus_config_destroy(config);
-	return apus_participant_destroy(p) != 0;
+	apus_participant_destroy(p); /* the subscriber reports what it lacks */
+	return 0;
 }

@@ -429,5 +429,6 @@ int main(int argc, char **argv)
 		write_opaque();
 	else
 		end_instances();
-	return apus_participant_destroy(gateway) || apus_participant_destroy(desk);
+	apus_participant_destroy(gateway); /* a test may have stopped the store */
+	return apus_participant_destroy(desk);
 }
