@@ -23,6 +23,7 @@
 /** The state of this folder. The control lock guards all but the atomic. */
 struct apus_ctl_durability {
 	struct apus_mono store_search_due; /* 0: no search is due */
+	struct apus_guid last_store;       /* the last one for which the search was renewed */
 	bool store_warned;
 	_Atomic bool has_new_request; /* workers set it */
 	apus_store_answer_fn *answer; /* NULL unless this is a store */

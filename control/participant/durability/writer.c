@@ -28,14 +28,19 @@ static bool needs_store(const struct apus_writer *w)
 	       !apus_ctl_participant_is_store(w->endpoint->participant);
 }
 
-static bool knows_store(const struct apus_participant *p)
+static const struct apus_ctl_participant *newest_store(const struct apus_participant *p)
 {
-	const struct apus_ctl_participant *other = NULL;
+	const struct apus_ctl_participant *other = NULL, *store = NULL;
 
 	while ((other = apus_ctl_graph_next_participant(p->graph, other)))
 		if (apus_ctl_participant_is_store(other))
-			return true;
-	return false;
+			store = other;
+	return store;
+}
+
+static bool knows_store(const struct apus_participant *p)
+{
+	return newest_store(p) != NULL;
 }
 
 /* The last part of the search, which a writer does not wait for. */
@@ -270,6 +275,22 @@ static int ask_stores(struct apus_writer *w, struct inquiry *q)
 	return rc == APUS_EAGAIN ? APUS_ETIMEDOUT : rc;
 }
 
+/* A store that restarts ends its dead predecessor before its own reader matches the writer. */
+static bool awaits_successor(struct apus_writer *w)
+{
+	struct apus_ctl_durability *d = w->participant->durability;
+	const struct apus_ctl_participant *store = newest_store(w->participant);
+	struct apus_guid guid;
+
+	if (!store)
+		return false;
+	guid = apus_ctl_guid_of(store);
+	if (!apus_guid_equal(&guid, &d->last_store))
+		apus_ctl_durability_expect(w->participant, w);
+	d->last_store = guid;
+	return apus_mono_before(apus_mono_now(), d->store_search_due);
+}
+
 /* As ask_stores(), or APUS_EAGAIN while the writer searches a store, or APUS_ENOENT. Takes the lock. */
 static int inquire(struct apus_writer *w, struct inquiry *q)
 {
@@ -281,6 +302,8 @@ static int inquire(struct apus_writer *w, struct inquiry *q)
 		rc = is_searching(p, w) ? APUS_EAGAIN : APUS_ENOENT;
 	else
 		rc = apus_dp_durable_quorum(w) ? ask_stores(w, q) : APUS_ENOENT;
+	if (rc == APUS_ELOST && awaits_successor(w))
+		rc = APUS_EAGAIN;
 	if (rc == 0 || rc == APUS_ELIMIT)
 		q->has_loss = !apus_dp_durable_confirm(w, q->samples);
 	if (w->answers)
