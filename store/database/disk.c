@@ -32,6 +32,9 @@
 #define WARN_BYTES       (UINT64_C(40) << 20)
 /* The most that the file is allocated ahead. */
 #define AHEAD_BYTES (INT64_C(4) << 20)
+/* The spare space lies far behind the end of the log. */
+#define SPARE_OFFSET (INT64_C(1) << 36)
+#define SPARE_BYTES  (INT64_C(1) << 20)
 /* This byte of an SQLite file is 2 in WAL mode. */
 #define WRITE_VERSION_OFFSET 18
 
@@ -96,13 +99,32 @@ static void warn_of_place(const struct database *d)
 			d->path);
 }
 
-void disk_avoid_copies(int fd)
+static bool is_on_btrfs(int fd)
 {
 	struct statfs system;
+
+	return fstatfs(fd, &system) == 0 && (uint32_t)system.f_type == BTRFS_SUPER_MAGIC;
+}
+
+void disk_keep_spare(const struct database *d, bool keeps)
+{
+	const int fd =
+		is_on_btrfs(d->lock_fd) ? open(d->disk->files[WAL].name, O_RDWR | O_CLOEXEC) : -1;
+
+	if (fd < 0)
+		return;
+	/* A truncation frees what lies behind the end, even if it leaves the size as it is. */
+	(void)!(keeps ? fallocate(fd, FALLOC_FL_KEEP_SIZE, SPARE_OFFSET, SPARE_BYTES)
+		      : ftruncate(fd, lseek(fd, 0, SEEK_END)));
+	close(fd);
+}
+
+void disk_avoid_copies(int fd)
+{
 	int flags;
 
-	if (fstatfs(fd, &system) == 0 && (uint32_t)system.f_type == BTRFS_SUPER_MAGIC &&
-	    lseek(fd, 0, SEEK_END) == 0 && ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0)
+	if (is_on_btrfs(fd) && lseek(fd, 0, SEEK_END) == 0 &&
+	    ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0)
 		ioctl(fd, FS_IOC_SETFLAGS, &(int){flags | FS_NOCOW_FL});
 }
 
@@ -134,6 +156,7 @@ bool disk_open(struct database *d)
 	warn_of_place(d);
 	if (!protect(k->files[WAL].name) || !protect(k->files[SHM].name))
 		return false;
+	disk_keep_spare(d, false);
 	/* Any program that reads the file may leave an empty log. */
 	return stat(k->files[WAL].name, &wal) != 0 || !wal.st_size || !has_no_wal_mode(d) ||
 	       disk_set_wal_aside(d->real_path);

@@ -305,6 +305,7 @@ void database_make_room(struct database *d, int64_t now_wall_ns)
 	}
 	sql_execute(d, "PRAGMA synchronous = FULL");
 	disk_checkpoint(d);
+	disk_keep_spare(d, true);
 }
 
 /* The age of a KEEP_LAST origin counts from about the end of its last value. */

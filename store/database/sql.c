@@ -29,6 +29,7 @@ static const char *remedy(int error)
 		return "; this user must be able to write the file, its -wal and -shm files, and their directory";
 	case SQLITE_FULL:
 		return "; free some space, or start the store again with a smaller --max-size";
+	case SQLITE_IOERR: return "; check whether the disk is full or failing";
 	default: return "";
 	}
 }

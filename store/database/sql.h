@@ -115,6 +115,8 @@ bool disk_reports_lack(const struct database *d);
 void disk_checkpoint(struct database *d);
 /** Has btrfs overwrite a file in place, as a full disk requires. That works only while the file is empty. */
 void disk_avoid_copies(int fd);
+/** Takes or frees spare space for the next start. On btrfs, each write to the log's mapped index needs some. */
+void disk_keep_spare(const struct database *d, bool keeps);
 /** Before a commit: verifies that the file is the same, and allocates what the checkpoint will need. */
 void disk_reserve(struct database *d);
 /** After a commit: verifies that the next start will find it. */

@@ -323,8 +323,17 @@ def test_an_open_query_is_named(rig):
 
 
 def test_a_full_disk_and_a_smaller_limit(rig):
+    fill_and_recover(rig, "mount -t tmpfs -o size=3m none disk")
+
+
+def test_a_full_disk_that_copies_on_write(rig):
+    fill_and_recover(rig, "truncate -s 256M image; mkfs.btrfs -qf image; mount -o loop image disk; "
+                     "fallocate -l $(($(df --output=avail -k disk | tail -n 1) - 5000))K disk/other")
+
+
+def fill_and_recover(rig, mounting):
     (rig.dir / "disk").mkdir()
-    mount = ("unshare", "-m", "sh", "-ec", "mount -t tmpfs -o size=3m none disk; echo mounted >&2; cat")
+    mount = ("unshare", "-m", "sh", "-ec", mounting + "; echo mounted >&2; cat")
     if subprocess.run(mount, cwd=rig.dir, input=b"", capture_output=True).returncode:
         raise Skip("cannot mount a small disk")
     inside = ("nsenter", "-m", "-t", rig.spawn(*mount).says("mounted").child.pid)
