@@ -61,13 +61,15 @@ def test_the_text_of_a_peer_stays_text(rig):
     rig.start("sub", "Square").says(escaped)
     rig.start("sub", "Square", "--type", "Blob").says(escaped)
     wait_for(lambda: escaped in rig.run("ls").out, "the type in the listing")
-    assert r'"\u009b"' in rig.subscribe("Square", 1, "--type-name", name, qos="durability=transient_local," + RELIABLE).wait().out
+    sub = rig.subscribe("Square", 1, "--type-name", name, qos="durability=transient_local," + RELIABLE)
+    assert r'"\u009b"' in sub.wait().out
     assert not any(c in process.out + process.err for process in rig.processes for c in "\x1b\x9b")
 
 
 def test_sub_prints_all_that_it_has_acknowledged(rig):
     os.mkfifo(rig.dir / "pipe")
-    sub = rig.start("sub", "Square", "--type", "ShapeType", "--qos", RELIABLE, prefix=("sh", "-c", 'exec "$@" > pipe', "sh"))
+    into_pipe = ("sh", "-c", 'exec "$@" > pipe', "sh")
+    sub = rig.start("sub", "Square", "--type", "ShapeType", "--qos", RELIABLE, prefix=into_pipe)
     with open(rig.dir / "pipe", "rb") as pipe:
         rig.publish("Square", [shape("RED", x) for x in range(1000)])
         sub.child.terminate()
