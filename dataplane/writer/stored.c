@@ -4,12 +4,6 @@
 
 #include "dataplane/writer/internal.h"
 
-#include <sys/param.h>
-
-/* What a history without a declared length keeps for late joiners. */
-#define KEPT_SAMPLES 262144
-#define KEPT_BYTES   ((uint64_t)64 << 20)
-
 static bool may_go(struct apus_dp_writer *w, uint32_t slot)
 {
 	const apus_seq seq = slot == APUS_SHM_NO_SLOT ? 0 : w->cache.entries[slot].seq;
@@ -19,30 +13,6 @@ static bool may_go(struct apus_dp_writer *w, uint32_t slot)
 		return false;
 	return seq <= w->seq.min_acked || w->config.waits_for_stores_only ||
 	       apus_dp_writer_may_give_up(w, seq);
-}
-
-bool apus_dp_writer_can_spare(const struct apus_dp_writer *w)
-{
-	const struct apus_dp_cache *c = &w->cache;
-
-	return c->limits.grows & APUS_GROWS_SAMPLES && c->keys.count < c->limits.max_instances &&
-	       c->count < MIN(KEPT_SAMPLES, c->limits.max_samples) &&
-	       (!c->count || c->end_bytes - c->entries[c->head].offset_bytes < KEPT_BYTES);
-}
-
-bool apus_dp_writer_keeps_value(struct apus_dp_writer *w, const struct apus_dp_entry *e)
-{
-	const struct apus_dp_cache *c = &w->cache;
-	const struct apus_dp_entry *oldest;
-
-	if (e->kind != APUS_UNREGISTER || !w->config.is_stored ||
-	    !apus_dp_cache_would_replace(c, e->instance_idx))
-		return false;
-	oldest = &c->entries[c->instances[e->instance_idx].oldest];
-	if (oldest->kind == APUS_UNREGISTER || apus_dp_writer_is_stored(w, oldest->seq))
-		return false;
-	w->stores.has_loss |= c->count > c->limits.max_samples;
-	return c->count <= c->limits.max_samples;
 }
 
 static void replace_extra(struct apus_dp_writer *w, uint32_t slot)
@@ -76,8 +46,9 @@ void apus_dp_writer_note_stored(struct apus_dp_writer *w, struct apus_dp_entry *
 		return;
 	/* Two for one, so that the history shrinks again after a store's outage. */
 	for (int n = 0; n < 2 && instance->count > 1; n++)
-		if ((c->count > KEPT_SAMPLES ||
-		     w->cache.end_bytes - c->entries[instance->oldest].offset_bytes > KEPT_BYTES) &&
+		if ((c->count > APUS_DP_KEPT_SAMPLES ||
+		     w->cache.end_bytes - c->entries[instance->oldest].offset_bytes >
+			     APUS_DP_KEPT_BYTES) &&
 		    may_go(w, instance->oldest))
 			apus_dp_writer_drop_unacked(w, instance->oldest);
 }

@@ -14,6 +14,10 @@
 
 #include "dataplane/writer/writer.h"
 
+/** What a history without a declared length keeps for late joiners and stores. */
+#define APUS_DP_KEPT_SAMPLES 262144
+#define APUS_DP_KEPT_BYTES   ((uint64_t)64 << 20)
+
 /** A set of stores. A store that restarts has the same id as its dead process. All zero: empty. */
 struct apus_dp_stores {
 	uint32_t count, ids[APUS_STORES_MAX];
@@ -31,8 +35,6 @@ apus_seq apus_dp_writer_evictable(struct apus_dp_writer *w);
 void apus_dp_writer_note_stored(struct apus_dp_writer *w, struct apus_dp_entry *e);
 /** True if a change that has just been appended is to be extra. Notes the loss if there is no room for that. */
 bool apus_dp_writer_keeps_value(struct apus_dp_writer *w, const struct apus_dp_entry *e);
-/** True if the history may grow for samples that only a later store could want. */
-bool apus_dp_writer_can_spare(const struct apus_dp_writer *w);
 /** Drops one sample of a full history, for a write to that instance. Returns false if none may go. */
 bool apus_dp_writer_shed_stored(struct apus_dp_writer *w, uint32_t instance_idx);
 

@@ -32,14 +32,38 @@ bool apus_dp_writer_is_stored(struct apus_dp_writer *w, apus_seq seq)
 	return seq <= w->stores.stored;
 }
 
+bool apus_dp_writer_keeps_value(struct apus_dp_writer *w, const struct apus_dp_entry *e)
+{
+	const struct apus_dp_cache *c = &w->cache;
+	const struct apus_dp_entry *oldest;
+
+	if (e->kind != APUS_UNREGISTER || !w->config.is_stored ||
+	    !apus_dp_cache_would_replace(c, e->instance_idx))
+		return false;
+	oldest = &c->entries[c->instances[e->instance_idx].oldest];
+	if (oldest->kind == APUS_UNREGISTER || apus_dp_writer_is_stored(w, oldest->seq))
+		return false;
+	w->stores.has_loss |= c->count > c->limits.max_samples;
+	return c->count <= c->limits.max_samples;
+}
+
+/* True if the history may grow for samples that only a later store could want. */
+static bool can_spare(const struct apus_dp_writer *w)
+{
+	const struct apus_dp_cache *c = &w->cache;
+
+	return c->limits.grows & APUS_GROWS_SAMPLES && c->keys.count < c->limits.max_instances &&
+	       c->count < APUS_DP_KEPT_SAMPLES && c->count < c->limits.max_samples &&
+	       (!c->count || c->end_bytes - c->entries[c->head].offset_bytes < APUS_DP_KEPT_BYTES);
+}
+
 /* A writer that does not rely on stores must not fill up with unregistered instances. */
 bool apus_dp_writer_owes_stores(struct apus_dp_writer *w, apus_seq seq)
 {
 	const struct apus_dp_writer_config *c = &w->config;
 
 	return c->is_stored && c->reliable &&
-	       (w->stores.confirms || c->stores > 1 || c->waits_for_stores_only ||
-		apus_dp_writer_can_spare(w)) &&
+	       (w->stores.confirms || c->stores > 1 || c->waits_for_stores_only || can_spare(w)) &&
 	       !apus_dp_writer_is_stored(w, seq);
 }
 
