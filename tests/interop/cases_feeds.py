@@ -119,7 +119,7 @@ class Feed:
             equal([pair for pair in zip(numbers, numbers[1:]) if pair[0] + 1 != pair[1]], [], "holes")
 
     def await_top(self, pattern, host="a"):
-        top = [Paths.program("apus"), "top", "--count", 1, self.stats[host]]
+        top = [Paths.program("apus"), "top", "--count", 1, "--interval", 10, self.stats[host]]
         expect(eventually(lambda: re.search(pattern, self.net.on("a", *top)), 30),
                f"apus top does not show {pattern}")
 
