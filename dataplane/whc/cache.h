@@ -162,6 +162,15 @@ static inline uint32_t apus_dp_cache_acquire(struct apus_dp_cache *cache, uint32
 	return slot;
 }
 
+/** Begins to fetch the slot that the next write gets, which has mostly held an old sample, and the entry of the one after. */
+static APUS_ALWAYS_INLINE void apus_dp_cache_prefetch_free(const struct apus_dp_cache *cache)
+{
+	if (cache->first_free == APUS_SHM_NO_SLOT)
+		return;
+	apus_prefetch_owned(cache->entries[cache->first_free].payload, (size_t)2 * APUS_LINE_BYTES);
+	__builtin_prefetch(cache->entries + cache->entries[cache->first_free].link);
+}
+
 /** Acquires a slot with a copy of a payload. */
 uint32_t apus_dp_cache_keep(struct apus_dp_cache *cache, const uint8_t *payload,
 			    uint32_t payload_bytes);
