@@ -160,6 +160,7 @@ struct apus_dp_upcalls {
 /** The writers that may have an open batch, in the order of their first writes. */
 struct apus_dp_open_batches {
 	struct apus_dp_writer *first, *last;
+	uint32_t writer_count;
 	uint32_t
 		subflow_count; /* of these writers, plus one for each, which bounds the work of closing */
 	bool has_grown; /* a write has left a batch open since the application's latest poll */

@@ -33,11 +33,12 @@ enum apus_dp_pack_call {
 struct apus_dp_pack_facts {
 	enum apus_dp_pack_call call;
 	enum apus_dp_poller_kind poller;
-	int64_t gap_ns;  /* since the worker's latest write or send has ended */
-	int64_t send_ns; /* what one send takes */
-	int64_t load;    /* see apus_dp_pack_load() */
-	bool is_own;     /* the caller has written the latest held sample */
-	bool is_due;     /* samples are held, and their time is over */
+	int64_t gap_ns;        /* since the worker's latest write or send has ended */
+	int64_t send_ns;       /* what one send takes */
+	int64_t load;          /* see apus_dp_pack_load() */
+	uint32_t port_writers; /* that have samples for a DPDK port or another queue in memory */
+	bool is_own;           /* the caller has written the latest held sample */
+	bool is_due;           /* samples are held, and their time is over */
 	/* The latest poll had nothing to send, and no write has come since. So it is in each round trip, however
 	 * quick. Holding its samples would only wake the control thread. */
 	bool follows_poll;
