@@ -338,7 +338,10 @@ int apus_dp_write_ring_create(struct apus_writer *w, uint32_t least_bytes)
 		return APUS_ENOMEM;
 	}
 	apus_dp_writer_turn(w);
-	ring->next = w->worker->write_rings;
+	ring->link = &w->worker->write_rings;
+	ring->next = *ring->link;
+	if (ring->next)
+		ring->next->link = &ring->next;
 	w->worker->write_rings = w->dp->ring = w->ring = ring;
 	apus_dp_worker_end_turn(w->worker);
 	return 0;
@@ -346,14 +349,14 @@ int apus_dp_write_ring_create(struct apus_writer *w, uint32_t least_bytes)
 
 void apus_dp_write_ring_destroy(struct apus_writer *w)
 {
-	struct apus_dp_write_ring *ring = w->ring, **link = &w->worker->write_rings;
+	struct apus_dp_write_ring *ring = w->ring;
 
 	if (!ring)
 		return;
 	apus_dp_writer_turn(w);
-	while (*link != ring)
-		link = &(*link)->next;
-	*link = ring->next;
+	*ring->link = ring->next;
+	if (ring->next)
+		ring->next->link = ring->link;
 	apus_dp_target_forget(&w->worker->busy_rings, &ring->watch);
 	w->dp->ring = w->ring = NULL;
 	apus_dp_worker_end_turn(w->worker);

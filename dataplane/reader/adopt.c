@@ -226,7 +226,8 @@ static enum apus_dp_verdict apply(const void *context, const uint8_t *payload, s
 
 static void adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap)
 {
-	apus_dp_reader_count_skipped(r); /* under the previous filter */
+	if (r->inbox.filter)
+		apus_dp_reader_count_skipped(r); /* under the previous filter */
 	if (r->config.sink || snap->filter_generation == r->inbox.filter_generation)
 		return;
 	memcpy(r->filter_signature, snap->filter_signature, sizeof(r->filter_signature));
@@ -278,7 +279,8 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 	has_new_strength = merge(reader, snap, &has_new_local, now);
 	apus_dp_durable_adopt(reader, now);
 	reader->adopted_generation = snap->generation;
-	apus_dp_reader_count_skipped(reader);
+	if (has_new_filter || reader->inbox.filter)
+		apus_dp_reader_count_skipped(reader);
 	apus_counter_add(&reader->worker->counters.adoptions, 1);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
 	atomic_store_explicit(&reader->matched, reader->match_count, memory_order_relaxed);

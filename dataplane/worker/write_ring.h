@@ -40,8 +40,8 @@ struct apus_dp_write_ring {
 
 	/* Written under the worker lock. */
 	_Atomic uint64_t head APUS_CACHE_ALIGNED;
-	struct apus_dp_write_ring *next;
-	struct apus_dp_watch watch; /* in the worker's busy_rings; writes fire it */
+	struct apus_dp_write_ring *next, **link; /* `link` points to the pointer to this ring */
+	struct apus_dp_watch watch;              /* in the worker's busy_rings; writes fire it */
 	uint32_t empty_polls;
 	bool is_blocked;     /* the history had no room for the record at the head */
 	uint64_t blocked_at; /* apus_dp_writer_progress() then */

@@ -39,6 +39,15 @@ static bool was_store(const struct apus_dp_writer *w, uint32_t idx)
 	return false;
 }
 
+void apus_dp_writer_set_local(struct apus_dp_writer_state *s, struct apus_dp_reader *reader)
+{
+	if (s->host.local)
+		s->host.local->local_writer_count--;
+	s->host.local = reader;
+	if (reader)
+		reader->local_writer_count++;
+}
+
 static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->readers.states[idx];
@@ -59,6 +68,7 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 			apus_dp_writer_lags(w, s);
 	}
 	apus_dp_writer_skip_to(s, w->seq.sent);
+	apus_dp_writer_set_local(s, NULL);
 	s->match_id = 0;
 	s->net.reach.place = APUS_DP_NO_GROUP;
 	if (idx < w->readers.free_state)
@@ -135,7 +145,8 @@ static void refresh_state(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		s->net.tallies.repeat_count = 0;
 	}
 	memcpy(s->filter_signature, m->filter_signature, sizeof(s->filter_signature));
-	s->host.local = m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL;
+	apus_dp_writer_set_local(
+		s, m->local ? apus_dp_worker_reader(w->worker, apus_guid_eid(&s->guid)) : NULL);
 	s->host.shm = m->shm;
 	if (s->host.local || s->host.shm) {
 		s->net.awaited = false;

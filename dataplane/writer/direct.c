@@ -260,7 +260,7 @@ void apus_dp_writer_forget_local(struct apus_dp_writer *writer, const struct apu
 	writer->readers.behind_count -= s->host.behind;
 	writer->readers.local_count--;
 	writer->routes.destinations[s->destination].kind = APUS_DP_TO_NOBODY;
-	s->host.local = NULL;
+	apus_dp_writer_set_local(s, NULL);
 	s->rules = APUS_DP_RULES_NONE;
 	s->host.behind = false;
 	s->net.addr.family = 0;
