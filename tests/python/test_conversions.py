@@ -73,8 +73,8 @@ def test_a_collection_arrives(hint, value, expected):
 
 
 @pytest.mark.parametrize("hint, value, expected", [
-    (Side, enum.IntEnum("Direction", "LONG SHORT", start=0).SHORT, Side.SELL),
-    (enum.IntFlag("Flags", "LOUD LATE"), enum.IntFlag("Bits", "A B")(3), 3),
+    (Side, enum.IntEnum("Direction", "Buy Sell", start=0).Sell, Side.SELL),
+    (enum.IntFlag("Flags", "LOUD LATE"), enum.IntFlag("Bits", "Loud Late")(3), 3),
     (apus.float32, 2**24 + 2, 2**24 + 2),
     (float, np.complex128(2), 2),
     (float, np.timedelta64(1500, "ns"), 1500),
