@@ -201,8 +201,6 @@ void apus_dp_writer_retry_local(struct apus_dp_writer *writer, struct apus_mono 
 {
 	if (writer->readers.behind_count == 0)
 		return;
-	if (writer->batch.is_sent)
-		apus_dp_writer_close_batch(writer, now);
 	for (uint32_t i = writer->routes.network_count; i < writer->routes.destination_count; i++) {
 		struct apus_dp_writer_state *s = writer->routes.destinations[i].state;
 

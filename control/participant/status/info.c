@@ -224,6 +224,11 @@ static const struct named worker_counters[] = {
 	COUNTER(apus_dp_worker_counters, lock_revocations, "worker.lock_revocations"),
 };
 
+static const struct named worker_peaks[] = {
+	COUNTER(apus_dp_worker_counters, jitter.gap.shown_ns, "worker.longest_gap_ns"),
+	COUNTER(apus_dp_worker_counters, jitter.poll.shown_ns, "worker.longest_poll_ns"),
+};
+
 static const struct named queue_counters[] = {
 	COUNTER(apus_dp_queue_counters, rx, "queue.rx"),
 	COUNTER(apus_dp_queue_counters, rx_bytes, "queue.rx_bytes"),
@@ -564,19 +569,22 @@ int apus_store_set_counter(struct apus_participant *participant, enum apus_store
 	return 0;
 }
 
-static int report_jitter(const struct apus_participant *p, visit_fn *visit, void *user)
+/* Reports the largest value of each gauge. */
+static int report_peaks(const struct apus_participant *p, visit_fn *visit, void *user)
 {
-	struct apus_stat gap = {"worker.longest_gap_ns"}, poll = {"worker.longest_poll_ns"};
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(worker_peaks); i++) {
+		struct apus_stat stat = {worker_peaks[i].name, 0};
 
-	for (uint32_t i = 0; i < p->worker_count; i++) {
-		const struct apus_dp_jitter *j = &p->workers[i]->counters.jitter;
+		for (uint32_t k = 0; k < p->worker_count; k++) {
+			const char *counters = (const char *)&p->workers[k]->counters;
 
-		gap.value = MAX(gap.value, apus_counter_get(&j->gap.shown_ns));
-		poll.value = MAX(poll.value, apus_counter_get(&j->poll.shown_ns));
+			stat.value = MAX(stat.value,
+					 apus_counter_get((const void *)(counters +
+									 worker_peaks[i].offset)));
+		}
+		visit(&stat, user);
 	}
-	visit(&gap, user);
-	visit(&poll, user);
-	return 2;
+	return (int)APUS_ARRAY_LENGTH(worker_peaks);
 }
 
 int apus_visit_stats(struct apus_participant *participant,
@@ -604,7 +612,7 @@ int apus_visit_stats(struct apus_participant *participant,
 	}
 	apus_counter_add(&kernel.overflows, apus_dp_queue_overflows(p->control->config.queue));
 	n = REPORT(worker_counters, workers, p->worker_count + 1);
-	n += report_jitter(p, visit, user);
+	n += report_peaks(p, visit, user);
 	n += REPORT(queue_counters, queues, p->worker_count + 1);
 	n += REPORT(kernel_counters, &one, 1);
 	one = apus_ctl_graph_counters(p->graph);
