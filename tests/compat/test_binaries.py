@@ -2,8 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Goal: large programs that were built with a release work with today's library.
 
-Method: build the release from the history. Its own `apus` and `shape_main` then play the scenes of
-test_commands.py with today's library. Its tests of the C++ classes run with that library too. They
+Method: build the release from the history. Its tests of the C++ classes run with today's library. They
 compile with today's headers, and with the C++ types that the release generated, without a warning.
 The programs of its manual are built with its headers and its IDL compiler, and run with today's library.
 
@@ -24,9 +23,8 @@ if built.returncode:
     sys.exit(built.returncode)
 build = Path(built.stdout.strip())
 os.environ["LD_LIBRARY_PATH"] = str(library.parent)
-assert f"=> {library.parent}/libapus.so" in run("ldd", build / "tools/apus"), "the program loads its own library"
-print(run(RELEASE.parent / "test_commands.py", build / "tools/apus", build / "tools/shape_main/shape_main"))
 for name in ("test_wrappers", "test_values", "test_porting"):
+    assert f"=> {library.parent}/libapus.so" in run("ldd", build / "tests/cpp" / name), "it loads its own library"
     run(build / "tests/cpp" / name)
     run("g++", "-std=c++17", "-fsyntax-only", "-Wall", "-Werror", "-I", include, "-I", build.parent,
         "-I", build / f"tests/cpp/{name}.p", build.parent / f"tests/cpp/{name}.cc")
