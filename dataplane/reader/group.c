@@ -221,6 +221,9 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_s
 	g->listed = *select;
 	for (r = g->first; r; r = r->group.next) {
 		r->group.listed_count = r->group.listed_next = 0;
+		r->group.head = APUS_DP_NONE;
+		if (r->config.sink)
+			continue;
 		while (!apus_dp_reader_sweep(r, now))
 			continue;
 		r->group.head = apus_dp_history_peek(&r->inbox.history, select, APUS_DP_NONE, now);

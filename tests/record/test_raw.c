@@ -391,6 +391,62 @@ static void the_kernel_gives_the_reception_time(void **state)
 	assert_false(is_stamped_before_poll("auto", "off"));
 }
 
+/* The readers take nothing until all is written, and the one with the later changes then asks first. */
+static void an_ordered_subscriber_merges_its_raw_readers(void **state)
+{
+	const struct apus_group_options group = {APUS_SCOPE_GROUP, .ordered_access = true};
+
+	(void)state;
+	for (enum route route = LOCAL; route <= UDP; route++) {
+		static struct log log;
+		struct pair pair = open_pair(route);
+		struct apus_qos qos;
+		struct apus_writer_options w = options_of(&apus_blob_type, &qos);
+		struct apus_reader_options o = {sizeof(o), NULL, apus_type_opaque(true),
+						w.type_name, &qos};
+		struct apus_raw_reader *readers[2];
+		struct apus_writer *writers[2];
+		struct apus_reader *listed;
+
+		qos.durability = APUS_VOLATILE;
+		qos.access_scope = APUS_SCOPE_GROUP;
+		qos.ordered_access = true;
+		log.room = 2;
+		assert_int_equal(apus_publisher_create(pair.from, &group, &w.publisher), 0);
+		assert_int_equal(apus_subscriber_create(pair.to, &group, &o.subscriber), 0);
+		for (int i = 0; i < 2; i++) {
+			w.topic = o.topic = i ? "Second" : "First";
+			assert_int_equal(apus_raw_reader_new(
+						 pair.to, &o,
+						 &(struct apus_raw_handler){keep, has_room, &log},
+						 &readers[i]),
+					 0);
+			assert_int_equal(apus_writer_new(pair.from, &w, &writers[i]), 0);
+			assert_int_equal(apus_writer_wait_matched(writers[i], 1, PATIENCE_NS), 0);
+		}
+		/* The order begins once the readers know both writers. */
+		for (uint32_t n = 0; n < 2; n++) {
+			assert_int_equal(apus_write(writers[n], &(struct apus_blob){n}), 0);
+			AWAIT(log.count > (int)n);
+		}
+		for (uint32_t n = 2; n < 40; n++)
+			assert_int_equal(apus_write(writers[n / 3 % 2], &(struct apus_blob){n}), 0);
+		assert_int_equal(apus_subscriber_begin_access(o.subscriber), 0);
+		assert_int_equal(apus_subscriber_readers(o.subscriber, NULL, &listed, 1), 0);
+		assert_int_equal(apus_subscriber_end_access(o.subscriber), 0);
+		log.room = LOG_MAX;
+		apus_raw_reader_resume(readers[1]);
+		apus_raw_reader_resume(readers[0]);
+		AWAIT(log.count == 40);
+		for (int n = 0; n < 40; n++)
+			assert_int_equal(((const uint8_t *)log.samples[n].payload)[4], n);
+		apus_raw_reader_destroy(readers[0]);
+		apus_raw_reader_destroy(readers[1]);
+		close_pair(pair);
+		clear(&log);
+	}
+}
+
 static void bad_type_objects_are_refused(void **state)
 {
 	const struct apus_type *type;
@@ -407,6 +463,7 @@ int main(void)
 		cmocka_unit_test(a_writer_for_one_reader),
 		cmocka_unit_test(a_watch_sees_each_change),
 		cmocka_unit_test(the_kernel_gives_the_reception_time),
+		cmocka_unit_test(an_ordered_subscriber_merges_its_raw_readers),
 		cmocka_unit_test(bad_type_objects_are_refused),
 	};
 

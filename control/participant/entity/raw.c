@@ -229,9 +229,9 @@ int apus_ctl_raw_reader_create(struct apus_participant *participant,
 		return rc;
 	if (!handler || !handler->on_sample)
 		return apus_fail(APUS_EINVAL, "a raw reader needs an on_sample callback");
-	if (o->subscriber || o->filter_class)
+	if (o->filter_class || (o->subscriber && o->subscriber->dp.coherent_access))
 		return apus_fail(APUS_EINVAL, "a raw reader takes no %s; call apus_reader_new()",
-				 o->subscriber ? "subscriber" : "filter class");
+				 o->filter_class ? "filter class" : "coherent subscriber");
 	r = calloc(1, sizeof(*r));
 	if (!r)
 		return APUS_ENOMEM;

@@ -175,14 +175,20 @@ static bool same_publisher(const struct apus_dp_reader_state *a,
 	       apus_prefix_equal(&a->prefix, &b->prefix);
 }
 
+/* A sink has no plan: each of its changes goes through admission. */
+static void set_merged(struct apus_dp_reader_state *s, bool is_merged)
+{
+	if (!s->reader->config.sink)
+		s->reader->inbox.peers.peers[s->slot].is_merged = is_merged;
+}
+
 void apus_dp_order_match(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_subscriber *subscriber = group_of(s);
 	struct apus_dp_reader_state **link;
 
 	if (!apus_dp_subscriber_is_ordered(subscriber) || !s->reliable || !s->publisher.value ||
-	    !apus_wire_peer_is_current(&s->peer) || s->durable.is_on ||
-	    s->reader->durable.resumes || s->reader->config.sink)
+	    !apus_wire_peer_is_current(&s->peer) || s->durable.is_on || s->reader->durable.resumes)
 		return;
 	subscriber->order.worker = s->reader->worker;
 	subscriber->order.timer.fn = on_timer;
@@ -192,8 +198,9 @@ void apus_dp_order_match(struct apus_dp_reader_state *s)
 	if (*link)
 		link = &(*link)->order.next;
 	APUS_LIST_PUSH(*link, s, order.next);
-	s->reader->inbox.peers.peers[s->slot].is_merged = true;
-	apus_dp_inbox_plan(&s->reader->inbox);
+	set_merged(s, true);
+	if (!s->reader->config.sink)
+		apus_dp_inbox_plan(&s->reader->inbox);
 }
 
 static bool has_rest(struct apus_dp_reader_state *s)
@@ -247,7 +254,7 @@ void apus_dp_order_unmatch(struct apus_dp_reader_state *s)
 		t->order.first = s->order.next;
 	APUS_LIST_REMOVE(g->first, s, order.next);
 	s->order = (struct apus_dp_order_match){0};
-	s->reader->inbox.peers.peers[s->slot].is_merged = false;
+	set_merged(s, false);
 	if (g->first)
 		return;
 	g->has_waiting = false;
