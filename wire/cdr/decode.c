@@ -8,6 +8,7 @@
  */
 #include "wire/cdr/program.h"
 #include "wire/cdr/codec.h"
+#include "wire/cdr/surplus.h"
 #include <limits.h>
 
 static int decode_value(struct apus_wire_decoder *d, const struct apus_type *type, void *value,
@@ -672,7 +673,7 @@ static bool end_acceptable(const struct apus_wire_decoder *d, const struct apus_
 		return apus_wire_cdr_left(&d->c) <= d->slack;
 	if (!d->c.xcdr2 && type->extensibility == APUS_APPENDABLE)
 		return true;
-	return apus_wire_cdr_left(&d->c) < 4;
+	return apus_wire_cdr_left(&d->c) < 4 || apus_wire_allows_surplus(type);
 }
 
 static int decode_once(struct apus_wire_decoder *d, const struct apus_type *type, void *sample)

@@ -4,6 +4,7 @@
  * on the output. Values are copied as they are; only alignment and headers are made anew.
  */
 #include "wire/cdr/transcode.h"
+#include "wire/cdr/surplus.h"
 
 #include "wire/cdr/coder.h"
 
@@ -479,6 +480,8 @@ size_t apus_wire_longest_payload(const struct apus_type *type)
 		body += body / 12 * 4; /* a header and an 8-byte value gain at most 4 bytes */
 	if (features_of(type, false) & (WIDE_STRINGS | WIDE_CHARS))
 		body *= 2;
+	if (apus_wire_allows_surplus(type))
+		body += APUS_WIRE_SURPLUS_BYTES;
 	return APUS_WIRE_ENCAP_BYTES + body;
 }
 
