@@ -2,6 +2,7 @@
 control_sources += files(
   'assign.c',
   'builtin.c',
+  'idl_names.c',
   'traits.c',
   'typebuild.c',
   'types.c',

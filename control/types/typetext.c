@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A type as IDL text, for people: what apus_type_to_idl() prints compiles to a type of the same layout,
- * though not of the same hash (typedefs are gone).
+ * A type as IDL text, for people and as the schema of a recording. The text compiles to a type of the same layout,
+ * though not of the same hash: typedefs are gone, and names that IDL forbids are changed (idl_names.h).
  *
  * Named types are printed before what uses them, each once, in its module; a module is left only for another.
  */
+#include <apus/raw.h>
 #include <apus/type.h>
 
 #include <inttypes.h>
@@ -13,15 +14,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/types/idl_names.h"
+
+struct declaration {
+	const struct apus_type *type;
+	const char *name, *scope; /* as printed, but without escapes */
+	const char **labels;      /* likewise */
+};
+
 struct printer {
 	char *out;
 	size_t bytes, used; /* used: as if there were room for all */
-	const struct apus_type **done;
+	struct apus_ctl_idl_names names;
+	struct declaration *done;
 	uint32_t done_count, done_room;
 	const char *modules; /* those open, as in the name they are from: with their colons */
 	size_t modules_bytes;
 	int depth; /* their number */
-	bool failed;
 };
 
 __attribute__((format(printf, 2, 3))) static void put(struct printer *p, const char *format, ...)
@@ -48,9 +57,20 @@ static bool is_declared(const struct apus_type *type)
 static int index_of(const struct printer *p, const struct apus_type *type)
 {
 	for (uint32_t i = 0; i < p->done_count; i++)
-		if (p->done[i] == type)
+		if (p->done[i].type == type)
 			return (int)i;
 	return -1;
+}
+
+static void put_identifier(struct printer *p, const char *text, size_t bytes)
+{
+	put(p, "%s%.*s", apus_ctl_idl_is_keyword(text, bytes) ? "_" : "", (int)bytes, text);
+}
+
+static void put_last_part(struct printer *p, const char *name)
+{
+	name = apus_ctl_idl_last_part(name);
+	put_identifier(p, name, strlen(name));
 }
 
 /* Bounded strings are arrays in memory; arrays come behind the name. */
@@ -59,6 +79,13 @@ static const struct apus_type *behind_arrays(const struct apus_type *type)
 	while (type->kind == APUS_KIND_ARRAY)
 		type = type->element;
 	return type;
+}
+
+static bool ends_with_bracket(const struct apus_type *type)
+{
+	if (type->kind == APUS_KIND_STRING || apus_type_is_wstring(type))
+		return type->bound;
+	return type->kind == APUS_KIND_SEQUENCE;
 }
 
 static void put_type(struct printer *p, const struct apus_type *type)
@@ -79,11 +106,8 @@ static void put_type(struct printer *p, const struct apus_type *type)
 		[APUS_KIND_FLOAT64] = "double",
 	};
 
-	if (is_declared(type)) {
-		if (type->name)
-			put(p, "%s", type->name);
-		else
-			put(p, "unnamed_%d", index_of(p, type));
+	if (is_declared(type) || type->kind == APUS_KIND_ARRAY) {
+		put(p, "%s", p->done[index_of(p, type)].name);
 	} else if (type->kind == APUS_KIND_STRING) {
 		put(p, type->bound ? "string<%" PRIu32 ">" : "string", type->bound);
 	} else if (apus_type_is_wstring(type)) {
@@ -91,9 +115,11 @@ static void put_type(struct printer *p, const struct apus_type *type)
 	} else if (type->kind == APUS_KIND_SEQUENCE) {
 		put(p, "sequence<");
 		put_type(p, type->element);
-		put(p, type->bound ? ", %" PRIu32 ">" : ">", type->bound);
-	} else if (type->kind == APUS_KIND_ARRAY) {
-		put(p, "array_%d", index_of(p, type));
+		if (type->bound)
+			put(p, ", %" PRIu32, type->bound);
+		else if (ends_with_bracket(type->element))
+			put(p, " "); /* ">>" is an operator */
+		put(p, ">");
 	} else {
 		put(p, "%s", apus_type_is_wchar(type) ? "wchar" : names[type->kind]);
 	}
@@ -118,8 +144,8 @@ static void close_modules(struct printer *p, size_t keep)
 	p->modules_bytes = keep;
 }
 
-/* Has the modules of a name open, and no others; returns its last part. */
-static const char *enter_modules(struct printer *p, const char *name)
+/* Has the modules of a name open, and no others. */
+static void enter_modules(struct printer *p, const char *name)
 {
 	const char *last = name, *colons;
 	size_t common = 0;
@@ -138,12 +164,13 @@ static const char *enter_modules(struct printer *p, const char *name)
 	for (const char *at = name + common; at < last; at = colons + 2) {
 		colons = strstr(at, "::");
 		indent(p);
-		put(p, "module %.*s {\n", (int)(colons - at), at);
+		put(p, "module ");
+		put_identifier(p, at, (size_t)(colons - at));
+		put(p, " {\n");
 		p->depth++;
 	}
 	p->modules_bytes = (size_t)(last - name);
-	p->modules = p->modules_bytes ? name : ""; /* an unnamed one's does not last */
-	return last;
+	p->modules = name;
 }
 
 /* ---- declarations ------------------------------------------------------------------------------- */
@@ -155,10 +182,11 @@ static void put_dimensions(struct printer *p, const struct apus_type *type)
 			put(p, "[%" PRIu32 "]", type->dim_count ? type->dims[i] : type->bound);
 }
 
-static void put_member_name(struct printer *p, const struct apus_member *m)
+static void put_member_name(struct printer *p, const char *scope, const struct apus_member *m)
 {
 	put_type(p, behind_arrays(m->type));
-	put(p, " %s", m->name);
+	put(p, " ");
+	put_last_part(p, apus_ctl_idl_declare(&p->names, scope, m->name, false));
 	put_dimensions(p, m->type);
 	put(p, ";\n");
 }
@@ -174,7 +202,9 @@ static void put_extensibility(struct printer *p, const struct apus_type *type)
 static void put_struct(struct printer *p, const struct apus_type *type, const char *name)
 {
 	put_extensibility(p, type);
-	put(p, "struct %s {\n", name);
+	put(p, "struct ");
+	put_last_part(p, name);
+	put(p, " {\n");
 	for (uint32_t i = 0; i < type->member_count; i++) {
 		const struct apus_member *m = &type->members[i];
 		uint32_t expected = i ? type->members[i - 1].id + 1 : 0;
@@ -185,7 +215,7 @@ static void put_struct(struct printer *p, const struct apus_type *type, const ch
 			put(p, "@id(%" PRIu32 ") ", m->id);
 		put(p, "%s%s%s%s", m->key ? "@key " : "", m->optional ? "@optional " : "",
 		    m->external ? "@external " : "", m->must_understand ? "@must_understand " : "");
-		put_member_name(p, m);
+		put_member_name(p, name, m);
 	}
 	indent(p);
 	put(p, "};\n");
@@ -195,13 +225,19 @@ static void put_label(struct printer *p, const struct apus_type *discriminator, 
 {
 	for (uint32_t i = 0; i < discriminator->label_count; i++)
 		if (discriminator->labels[i].value == value) {
-			put(p, "case %s: ", discriminator->labels[i].name);
+			put(p, "case ");
+			put_last_part(p, p->done[index_of(p, discriminator)].labels[i]);
+			put(p, ": ");
 			return;
 		}
 	if (discriminator->kind == APUS_KIND_BOOL)
 		put(p, "case %s: ", value ? "TRUE" : "FALSE");
 	else if (discriminator->kind == APUS_KIND_CHAR && value >= ' ' && value < 127)
 		put(p, "case '%s%c': ", value == '\'' || value == '\\' ? "\\" : "", (int)value);
+	else if (discriminator->kind == APUS_KIND_CHAR)
+		put(p, "case '\\x%02x': ", (unsigned)(uint8_t)value);
+	else if (discriminator->kind == APUS_KIND_UINT64)
+		put(p, "case %" PRIu64 ": ", (uint64_t)value);
 	else if (apus_type_is_wchar(discriminator))
 		put(p, "case L'\\u%04" PRIx64 "': ", (uint64_t)value);
 	else
@@ -211,7 +247,7 @@ static void put_label(struct printer *p, const struct apus_type *discriminator, 
 static void put_union(struct printer *p, const struct apus_type *type, const char *name)
 {
 	put_extensibility(p, type);
-	put(p, "union %s switch (", name);
+	put(p, "union %s switch (", apus_ctl_idl_last_part(name));
 	put_type(p, type->element);
 	put(p, ") {\n");
 	for (uint32_t i = 0; i < type->member_count; i++) {
@@ -224,20 +260,21 @@ static void put_union(struct printer *p, const struct apus_type *type, const cha
 		put(p, "%s%s", m->is_default ? "default: " : "", m->external ? "@external " : "");
 		if (type->extensibility == APUS_MUTABLE && m->id != (i ? m[-1].id : 0) + 1)
 			put(p, "@id(%" PRIu32 ") ", m->id);
-		put_member_name(p, m);
+		put_member_name(p, name, m);
 	}
 	indent(p);
 	put(p, "};\n");
 }
 
-static void put_labels(struct printer *p, const struct apus_type *type, const char *name)
+static void put_labels(struct printer *p, const struct declaration *d)
 {
+	const struct apus_type *type = d->type;
 	bool is_enum = type->kind == APUS_KIND_ENUM;
 
 	indent(p);
 	if (type->bit_bound && type->bit_bound != 32)
 		put(p, "@bit_bound(%u) ", type->bit_bound);
-	put(p, "%s %s { ", is_enum ? "enum" : "bitmask", name);
+	put(p, "%s %s { ", is_enum ? "enum" : "bitmask", apus_ctl_idl_last_part(d->name));
 	for (uint32_t i = 0; i < type->label_count; i++) {
 		const struct apus_label *l = &type->labels[i];
 		int64_t expected = i ? (int64_t)type->labels[i - 1].value + 1 : 0;
@@ -246,66 +283,113 @@ static void put_labels(struct printer *p, const struct apus_type *type, const ch
 			put(p, "@default_literal ");
 		if (l->value != expected)
 			put(p, "%s(%" PRId32 ") ", is_enum ? "@value" : "@position", l->value);
-		put(p, "%s%s", l->name, i + 1 < type->label_count ? ", " : " ");
+		put_last_part(p, d->labels[i]);
+		put(p, "%s", i + 1 < type->label_count ? ", " : " ");
 	}
 	put(p, "};\n");
 }
 
-/* ---- order -------------------------------------------------------------------------------------- */
-
-static bool remember(struct printer *p, const struct apus_type *type)
-{
-	if (p->done_count == p->done_room) {
-		uint32_t room = p->done_room ? 2 * p->done_room : 32;
-		const struct apus_type **more = reallocarray(p->done, room, sizeof(*p->done));
-
-		if (!more) {
-			p->failed = true;
-			return false;
-		}
-		p->done = more;
-		p->done_room = room;
-	}
-	p->done[p->done_count++] = type;
-	return true;
-}
-
 /* IDL needs a name for an array that is the element of a sequence. */
-static void declare_array(struct printer *p, const struct apus_type *type)
+static void put_array(struct printer *p, const struct apus_type *type, const char *name)
 {
-	if (index_of(p, type) >= 0 || !remember(p, type))
-		return;
-	enter_modules(p, "");
 	put(p, "typedef ");
 	put_type(p, behind_arrays(type));
-	put(p, " array_%d", index_of(p, type));
+	put(p, " %s", name);
 	put_dimensions(p, type);
 	put(p, ";\n");
 }
 
-/* What a type uses, then itself. A checked descriptor nests at most 16 deep. */
-static void declare(struct printer *p, const struct apus_type *type)
+static void put_declaration(struct printer *p, const struct declaration *d)
 {
-	char unnamed[32];
-	const char *name;
-
-	if (!type || index_of(p, type) >= 0 || p->failed)
-		return;
-	declare(p, type->element);
-	if (type->kind == APUS_KIND_SEQUENCE && type->element->kind == APUS_KIND_ARRAY)
-		declare_array(p, type->element);
-	for (uint32_t i = 0; i < type->member_count; i++)
-		declare(p, type->members[i].type);
-	if (!is_declared(type) || !remember(p, type))
-		return;
-	snprintf(unnamed, sizeof(unnamed), "unnamed_%d", index_of(p, type));
-	name = enter_modules(p, type->name ? type->name : unnamed);
-	if (type->kind == APUS_KIND_STRUCT)
-		put_struct(p, type, name);
-	else if (type->kind == APUS_KIND_UNION)
-		put_union(p, type, name);
+	enter_modules(p, d->name);
+	if (d->type->kind == APUS_KIND_STRUCT)
+		put_struct(p, d->type, d->name);
+	else if (d->type->kind == APUS_KIND_UNION)
+		put_union(p, d->type, d->name);
+	else if (d->type->kind == APUS_KIND_ARRAY)
+		put_array(p, d->type, d->name);
 	else
-		put_labels(p, type, name);
+		put_labels(p, d);
+}
+
+/* ---- order -------------------------------------------------------------------------------------- */
+
+static void remember(struct printer *p, const struct apus_type *type)
+{
+	const char *inner = type->name ? strstr(type->name + strspn(type->name, ":"), "::") : NULL;
+
+	if (p->done_count == p->done_room) {
+		uint32_t room = p->done_room ? 2 * p->done_room : 32;
+		struct declaration *more = reallocarray(p->done, room, sizeof(*p->done));
+
+		if (!more) {
+			p->names.failed = true;
+			return;
+		}
+		p->done = more;
+		p->done_room = room;
+	}
+	p->done[p->done_count++] = (struct declaration){type};
+	if (inner)
+		apus_ctl_idl_note_inner(&p->names, inner + 2);
+	for (uint32_t i = 0; i < type->member_count; i++)
+		apus_ctl_idl_note_inner(&p->names, type->members[i].name);
+	for (uint32_t i = 0; i < type->label_count; i++)
+		apus_ctl_idl_note_inner(&p->names, type->labels[i].name);
+}
+
+/* What a type uses, then itself. A checked descriptor nests at most 16 deep. */
+static void collect(struct printer *p, const struct apus_type *type)
+{
+	if (!type || index_of(p, type) >= 0 || p->names.failed)
+		return;
+	collect(p, type->element);
+	if (type->kind == APUS_KIND_SEQUENCE && type->element->kind == APUS_KIND_ARRAY &&
+	    index_of(p, type->element) < 0)
+		remember(p, type->element);
+	for (uint32_t i = 0; i < type->member_count; i++)
+		collect(p, type->members[i].type);
+	if (is_declared(type))
+		remember(p, type);
+}
+
+/* A union joins the module of its enum, because compilers disagree on the scoped name of a label. */
+static void give_name(struct printer *p, uint32_t idx)
+{
+	struct declaration *d = &p->done[idx];
+	const struct apus_type *type = d->type;
+	const char *name = type->name;
+	char unnamed[32];
+
+	snprintf(unnamed, sizeof(unnamed), "%s_%" PRIu32, is_declared(type) ? "unnamed" : "array",
+		 idx);
+	if (!name || !is_declared(type))
+		name = unnamed;
+	if (type->kind == APUS_KIND_UNION && is_declared(type->element))
+		d->name = apus_ctl_idl_declare(&p->names, p->done[index_of(p, type->element)].scope,
+					       apus_ctl_idl_last_part(name), true);
+	else
+		d->name = apus_ctl_idl_declare(&p->names, "", name, true);
+	name = apus_ctl_idl_last_part(d->name);
+	d->scope = strndup(d->name, name == d->name ? 0 : (size_t)(name - d->name) - 2);
+	d->labels = calloc(type->label_count + 1, sizeof(*d->labels));
+	p->names.failed |= !d->scope || !d->labels;
+	for (uint32_t i = 0; i < type->label_count && !p->names.failed; i++)
+		d->labels[i] =
+			apus_ctl_idl_declare(&p->names, d->scope, type->labels[i].name, false);
+}
+
+static int finish(struct printer *p)
+{
+	for (uint32_t i = 0; i < p->done_count; i++) {
+		free((char *)p->done[i].scope);
+		free(p->done[i].labels);
+	}
+	free(p->done);
+	apus_ctl_idl_names_fini(&p->names);
+	if (p->names.failed)
+		return APUS_ENOMEM;
+	return p->used >= p->bytes || p->used > INT32_MAX ? APUS_ELIMIT : (int)p->used;
 }
 
 int apus_type_to_idl(const struct apus_type *type, char *text_out, size_t text_bytes)
@@ -314,10 +398,31 @@ int apus_type_to_idl(const struct apus_type *type, char *text_out, size_t text_b
 
 	if (apus_type_check(type) != 0 || (!text_out && text_bytes))
 		return APUS_EINVAL;
-	declare(&p, type);
+	collect(&p, type);
+	/* The type itself comes last, and has the first choice of a name. */
+	if (!p.names.failed)
+		p.done[p.done_count - 1].name =
+			apus_ctl_idl_declare(&p.names, "", type->name, false);
+	for (uint32_t i = 0; i + 1 < p.done_count && !p.names.failed; i++)
+		give_name(&p, i);
+	for (uint32_t i = 0; i < p.done_count && !p.names.failed; i++)
+		put_declaration(&p, &p.done[i]);
 	close_modules(&p, 0);
-	free(p.done);
-	if (p.failed)
-		return APUS_ENOMEM;
-	return p.used >= text_bytes || p.used > INT32_MAX ? APUS_ELIMIT : (int)p.used;
+	return finish(&p);
+}
+
+int apus_type_idl_name(const struct apus_type *type, char *text_out, size_t text_bytes)
+{
+	struct printer p = {.out = text_out, .bytes = text_bytes};
+	const char *name;
+
+	if (!type || !type->name || (!text_out && text_bytes))
+		return APUS_EINVAL;
+	name = apus_ctl_idl_declare(&p.names, "", type->name, false);
+	for (const char *colons; (colons = strstr(name, "::")); name = colons + 2) {
+		put_identifier(&p, name, (size_t)(colons - name));
+		put(&p, "::");
+	}
+	put_last_part(&p, name);
+	return finish(&p);
 }

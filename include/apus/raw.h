@@ -139,6 +139,8 @@ APUS_API int apus_type_build(const void *information, size_t information_bytes, 
 			     size_t mapping_bytes, const struct apus_type **type_out);
 /** Frees a descriptor of these two calls, after every participant that used it. NULL is allowed. */
 APUS_API void apus_type_free(const struct apus_type *type);
+/** Writes the scoped name that the type has in the text of apus_type_to_idl(). Returns as that call. Any thread. */
+APUS_API int apus_type_idl_name(const struct apus_type *type, char *text_out, size_t text_bytes);
 
 #ifdef __cplusplus
 }

@@ -276,8 +276,8 @@ APUS_API int apus_type_view(const struct apus_type *type, const void *payload, s
 			    bool key_only, void *sample, void *arena, size_t arena_bytes);
 
 /**
- * Writes a type as IDL: the types it uses, each in its module, then itself. For people: it compiles to the same
- * layout, but typedefs are gone.
+ * Writes a type as IDL: the types it uses, each in its module, then itself. It compiles to the same
+ * layout, but typedefs are gone. A name that IDL forbids gets a leading underscore or a numbered suffix.
  * Returns the length without NUL, APUS_ELIMIT if text_bytes is too small (then the text is cut short),
  * APUS_EINVAL for a bad descriptor, APUS_ENOMEM. Any thread; allocates while it runs.
  */

@@ -24,7 +24,7 @@ fuzz_sources = {
          'dataplane/io/ip/sibling.c', 'dataplane/io/ip/state.c', 'dataplane/io/ip/sum.c'],
   'message': ['wire/rtps/burst.c', 'wire/rtps/build.c', 'wire/rtps/parse.c'],
   'msg': ['ros/error.c', 'ros/identity.c', 'ros/interface.c', 'ros/literal.c', 'ros/msg.c', 'ros/schema.c', 'ros/types.c'],
-  'types': ['base/fresh.c', 'control/types/assign.c', 'control/types/typebuild.c', 'control/types/types.c', 'control/types/typetext.c', 'wire/plist/plist.c',
+  'types': ['base/fresh.c', 'control/types/assign.c', 'control/types/typebuild.c', 'control/types/types.c', 'control/types/typetext.c', 'control/types/idl_names.c', 'wire/plist/plist.c',
             'wire/xtypes/typeid.c', 'wire/xtypes/typelookup.c', 'wire/xtypes/typeobject.c'],
   'plist': ['wire/plist/plist.c', 'wire/discovery/record_decode.c', 'wire/discovery/record_encode.c',
             'wire/discovery/record_data.c', 'wire/discovery/record_endpoint.c', 'wire/xtypes/typeid.c'],
