@@ -15,8 +15,9 @@ endif
 python_lib = static_library('apus_python', 'native/endpoint.c', 'native/from_python.c', 'native/handle.c',
   'native/event.c', 'native/loan.c', 'native/process.c',
   'native/module.c', 'native/node.c', 'native/participant.c', 'native/recording.c', 'native/status.c',
-  'native/take.c', 'native/to_python.c', 'native/write.c', '../toolkit/common/qos_words.c', '../toolkit/common/text.c',
-  c_args: '-fno-plt', include_directories: root, implicit_include_directories: false, dependencies: python_headers)
+  'native/take.c', 'native/to_python.c', 'native/write.c', recording_sources,
+  c_args: '-fno-plt', include_directories: root, implicit_include_directories: false,
+  dependencies: [python_headers, recording_deps])
 python_link_args = ['-Wl,--version-script=' + meson.current_source_dir() / 'native/exports.map'] + lto_link_args
 subdir('apus')
 
@@ -27,10 +28,11 @@ foreach module : modules + [python_lib, mcap_lib]
   wheel_objects += module.extract_all_objects(recursive: true)
 endforeach
 wheel_deps = [threads]
-foreach name : ['md', 'xxhash', 'zstd', 'lz4', 'deflate', 'nettle'] + (liburing.found() ? ['uring'] : [])
+foreach name : ['md', 'xxhash', 'zstd', 'lz4', 'deflate', 'nettle', 'sqlite3', 'yaml'] + (liburing.found() ? ['uring'] : [])
   archive = cc.find_library(name, static: true, required: false)
   wheel_deps += archive.found() ? archive : cc.find_library(name, required: false)
 endforeach
+wheel_deps += cc.find_library('m')
 wheel_parts = [shared_module('wheel_native', objects: wheel_objects, dependencies: wheel_deps, link_language: 'c',
   link_args: python_link_args + stay_loaded, build_by_default: false)]
 wheel_parts += [get_variable('libapus_security', []), get_variable('idlc_plugin', [])]

@@ -79,6 +79,7 @@ static const struct option options[] = {
 };
 
 struct service {
+	struct topics topics;
 	struct store store;
 	struct values values;
 	struct session session;
@@ -201,9 +202,7 @@ static int run_store(struct service *s, struct apus_config *config, uint32_t max
 	for (int64_t repair_ns = 0;; repair_ns = session_deadline(REPAIR_PAUSE_NS)) {
 		bool repairs;
 
-		s->store = (struct store){.config = config,
-					  .patterns = s->values.inspection.patterns,
-					  .pattern_count = s->values.inspection.pattern_count};
+		s->store = (struct store){.config = config, .topics = s->topics};
 		rc = open_and_serve(s, max_sample_bytes);
 		repairs = s->store.database.is_corrupt && !s->session.stopped;
 		s->damages = s->store.database.damages + 1;
@@ -231,9 +230,9 @@ static int check_words(const struct values *v)
 	if (on_file + v->list + v->print > 1)
 		return complain(
 			"give only one of --backup, --restore, --check, --repair, --accept-losses, --list and --print");
-	if (on_file && !v->backup && i->pattern_count)
+	if (on_file && !v->backup && i->topics->count)
 		return complain("%s: this action takes the whole file, and no PATTERN",
-				shown(i->patterns[0]));
+				shown(i->topics->patterns[0].text));
 	if ((i->stream || i->writer || i->as_json) && !v->list && !v->print)
 		return complain("--stream, --writer and --json need --list or --print");
 	if ((i->first_seq || i->last_seq != INT64_MAX) && !v->print)
@@ -341,13 +340,15 @@ static int run(const struct command *command, int argc, char **argv)
 	s.values.retention.keeps_disposes = s.values.retention.disposed_ns == NOT_GIVEN;
 	if (s.values.retention.keeps_disposes)
 		s.values.retention.disposed_ns = DISPOSED_NS;
-	s.values.inspection.patterns = (const char *const *)argv;
-	s.values.inspection.pattern_count = (size_t)word_count;
+	s.values.inspection.topics = &s.topics;
 	signal(SIGXFSZ, SIG_IGN);
 	signal(SIGBUS, on_bus_error);
-	rc = check_words(&s.values);
+	rc = topics_init(&s.topics, (const char *const *)argv, (size_t)word_count, NULL);
+	if (rc == EXIT_DONE)
+		rc = check_words(&s.values);
 	if (rc == EXIT_DONE)
 		rc = act(&s, max_sample_bytes);
+	topics_fini(&s.topics);
 	catalog_fini(&s.values.catalog);
 	return rc;
 }

@@ -28,7 +28,7 @@ static bool on_event(void *user, const struct apus_graph_event *event)
 
 	if (!e && is_store && !event->participant->local)
 		mirror_on_store(store, event);
-	if (!e || !topic_selected(store->patterns, store->pattern_count, e->topic))
+	if (!e || !topics_select(&store->topics, e->topic, e->topic))
 		return false;
 	if (is_store) {
 		const struct apus_bytes reader = apus_endpoint_info_data(e).group_data;
@@ -182,6 +182,7 @@ int store_stop(struct store *store)
 	intake_poll(store);
 	scheduler_fini(store);
 	mirror_fini(store);
+	topics_check(&store->topics, "warning: ", "no such topic was seen");
 	rc = tap_report_losses(store->tap);
 	for (struct source *source = tap_sources(store->tap); source; source = source->next)
 		free(source->user);

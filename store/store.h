@@ -18,6 +18,7 @@
 #include <apus/stream.h>
 
 #include "toolkit/capture/tap.h"
+#include "toolkit/common/topics.h"
 #include "store/database/database.h"
 #include "store/ingest/queue.h"
 
@@ -119,9 +120,8 @@ struct store {
 	struct apus_range pause; /**< wall clock: the last time in which the store stood still */
 	int64_t started_id;      /**< the last row at the start */
 	int64_t discovered_ns; /**< monotonic: by then the store knows which writers are alive; 0: new file */
-	int64_t mature_ns; /**< monotonic: by then it knows the other stores */
-	const char *const *patterns;
-	size_t pattern_count;
+	int64_t mature_ns;    /**< monotonic: by then it knows the other stores */
+	struct topics topics; /**< under the tap's lock */
 	bool is_verbose, is_stopping;
 	struct tap_options tap_options;
 	struct tap_handler handler;

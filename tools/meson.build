@@ -3,8 +3,7 @@
 script_args = ['-DAPUS_SCRIPT_DIR="@0@"'.format(get_option('prefix') / get_option('datadir') / 'apus/scripts')]
 # The commands that have a folder of their own.
 command_sources = store_sources + store_command_sources
-command_deps = store_deps
-subdir('bag')
+command_deps = store_deps + recording_deps
 subdir('keys')
 subdir('nictest')
 subdir('observe')

@@ -118,12 +118,14 @@ def load_msg(name: StrPath, path: StrPath | Iterable[StrPath] = ()) -> Any:
     return _native.ros_type(name, None, folders, import_type).cls
 
 
-def _compile(file: Path, options: list[str], output: str) -> None:
+def _compile(file: Path, options: list[str], output: str, timeout: float | None) -> None:
     back_end = Path(_native.__file__).with_name("libcycloneddsidlapus.so")
     command = ["idlc", "-l", str(back_end), "-f", "python"] if back_end.exists() else ["apus-idlc", "--python"]
     try:
-        done = subprocess.run([*command, *options, "-o", output, file],
+        done = subprocess.run([*command, *options, "-o", output, file], timeout=timeout,
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")
+    except subprocess.TimeoutExpired:
+        raise InvalidError(f"{file.name} does not compile within {timeout} s") from None
     except FileNotFoundError:
         packages = "cyclonedds-tools" if back_end.exists() else "cyclonedds-tools libapus-dev"
         raise NotFoundError(f"loading {file.name} needs {command[0]} (Debian: apt install {packages}). A module that "
@@ -131,7 +133,7 @@ def _compile(file: Path, options: list[str], output: str) -> None:
     if done.returncode:
         raise InvalidError(done.stderr.strip())
     if done.stderr:
-        warnings.warn(done.stderr.strip(), stacklevel=3)
+        warnings.warn(done.stderr.strip(), stacklevel=4)
 
 
 def load_idl(file: StrPath, include: StrPath | Iterable[StrPath] = (), *, define: str | Iterable[str] = (),
@@ -145,8 +147,12 @@ def load_idl(file: StrPath, include: StrPath | Iterable[StrPath] = (), *, define
     options = ["-x", extensibility]
     for flag, values in ("-I", _folders(include)), ("-D", [define] if isinstance(define, str) else define):
         options += [word for value in values for word in (flag, value)]  # idlc 0.10 crashes on many joined ones
+    return compile_module(Path(file).resolve(strict=True), options)
+
+
+def compile_module(file: Path, options: list[str], timeout: float | None = None) -> Any:
     with tempfile.TemporaryDirectory() as folder:
-        _compile(Path(file).resolve(strict=True), options, folder)
+        _compile(file, options, folder, timeout)
         source = next(Path(folder).glob("*.py"))
         name = f"apus_idl_{_identifier(source.stem, set())}_{hashlib.sha256(source.read_bytes()).hexdigest()[:16]}"
         return _module_of(name, zlib.compress(source.read_bytes()))

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the MCAP files of `apus record` and rosbag2."""
+"""Reads the recordings of `apus record` and the bags of ROS 2."""
 from __future__ import annotations
 
-import base64
+import functools
 import os
 import re
+import tempfile
 import warnings
-from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -20,41 +20,48 @@ from ._arrays import INFO, Batch, Sample, batch_of, samples_of, take_batch
 from ._compare import differences
 from ._declare import model_of
 from ._errors import Error, InvalidError, NotFoundError
-from ._load import StrPath, import_type
+from ._load import StrPath, compile_module, import_type
 from ._model import Type
+
+_COMPILE_SECONDS = 20
+
+
+@functools.cache
+def _compile(idl: str, name: str) -> Type:
+    """The type of another tool's `omgidl` schema."""
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "schema.idl")
+        file.write_bytes(idl.encode(errors="surrogateescape"))
+        found = compile_module(file, ["-x", "final"], _COMPILE_SECONDS)
+    for part in name.removeprefix("::").split("::"):
+        part = part.removeprefix("_")
+        if not (found := getattr(found, part, None) or getattr(found, part + "_", None)):
+            raise InvalidError(f"the recorded schema lacks the type {name}; pass the type")
+    return model_of(found)
 
 
 @dataclass
-class _Channel:
-    id: int
+class _Track:
+    """The samples of one writer, or of one topic of a bag."""
+
     topic: str
     count: int
     type_name: str
-    schema_encoding: str
-    schema: str
-    metadata: dict[str, str]
+    known: Type | None
+    is_recorded: bool
+    idl: str | None
 
     def model(self) -> Type | None:
-        if self.schema_encoding == "ros2msg" and self.schema:
-            return _native.ros_type(self.type_name, self.schema, (), import_type)
-        if "dds.type_mapping" in self.metadata:
-            return _native.build_type(base64.b64decode(self.metadata.get("dds.type_information", "")),
-                                      base64.b64decode(self.metadata["dds.type_mapping"]), import_type)
-        return _native.builtin_type(self.type_name, import_type)
+        return _compile(self.idl, self.type_name) if self.idl else self.known
 
     def check(self, model: Type) -> None:
         """Refuses a type that would read other values. Without a usable definition, the caller's type counts."""
         try:
-            recorded = self.model() if self.schema or "dds.type_mapping" in self.metadata else None
+            recorded = self.model() if self.is_recorded else None
         except Error:
             return
         if recorded and recorded is not model and (why := next(differences(model, recorded, model.cls.__name__), "")):
             raise InvalidError(f'"{self.topic}" was recorded with another type: {why}. Pass no type to use that one')
-
-    def row(self) -> tuple[int, bytes]:
-        """As struct channel_row."""
-        writer = re.sub("[^0-9a-f]", "", self.metadata.get("dds.writer", "")).ljust(32, "0")[:32]
-        return int(self.metadata.get("dds.sequence_high", 0)) % (1 << 31) << 32, bytes.fromhex(writer)
 
 
 class Recording:
@@ -65,16 +72,16 @@ class Recording:
     """
 
     def __init__(self, files: list[Path]) -> None:
-        parts = [(_native.describe_recording(_native.open_recording(os.fsencode(file))), file) for file in files]
-        self._parts: dict[Path, list[_Channel]] = {}
-        counts: Counter[str] = Counter()
-        for (_, rows, _), file in sorted(parts, key=lambda part: part[0][0]):
-            channels = [_Channel(*[*row[:-1], dict(row[-1])]) for row in rows]
-            self._parts[file] = [channel for channel in channels if "dds.events_of" not in channel.metadata]
-            for channel in self._parts[file]:
-                counts[channel.topic] += channel.count
-        self.topics = dict(counts)
+        self._paths = tuple(os.fsencode(Path(file).resolve(strict=True)) for file in files)
+        handle = _native.open_recording(self._paths)
+        # The numbered parts of one recorder have no sample in common, so their indexes count right.
+        recorders = {re.sub(rb"_\d{4,}(?=\.\w+$|$)", b"", file) for file in _native.recording_files(handle)}
+        self._tracks = [_Track(*row) for row in _native.describe_recording(handle, len(recorders) > 1, import_type)]
+        self._complaints = _native.recording_complaints(handle)
+        self.topics = dict.fromkeys((track.topic for track in self._tracks), 0)
         """The number of samples of each topic."""
+        for track in self._tracks:
+            self.topics[track.topic] += track.count
 
     def _topic(self, topic: str | None) -> str:
         if topic is None and len(self.topics) == 1:
@@ -84,26 +91,25 @@ class Recording:
         return topic
 
     def find_type(self, topic: str | None = None) -> Any:
-        """A class for the recorded type of a topic."""
+        """A class for the recorded type of a topic. For a bag without schemas, it comes from AMENT_PREFIX_PATH."""
         topic = self._topic(topic)
-        models = {c.model() for channels in self._parts.values() for c in channels if c.topic == topic}
+        models = {track.model() for track in self._tracks if track.topic == topic}
         classes = [model.cls for model in models if model]
         if len(classes) != 1:
-            raise InvalidError(f'the recording has {len(classes)} definitions of the type of "{topic}"; pass the type')
+            raise InvalidError(f'the recording has {len(classes)} definitions of the type of "{topic}"; pass the type'
+                               f"\n{self._complaints}".rstrip())
         return classes[0]
 
     def _sources(self, topic: str | None, model: Type) -> Iterator[_native.Handle]:
+        """Yields the handle, and warns of damage once the caller has read it."""
         topic = self._topic(topic)
-        for channel in (each for channels in self._parts.values() for each in channels if each.topic == topic):
-            channel.check(model)
-        for file, channels in self._parts.items():
-            rows = {channel.id: channel.row() for channel in channels if channel.topic == topic}
-            if rows:
-                table = np.array([rows.get(id, (-1, b"")) for id in range(max(rows) + 1)], "i8,V16")
-                handle = _native.open_recording(os.fsencode(file), model.node, table.tobytes())
-                yield handle
-                if problem := _native.describe_recording(handle)[2]:
-                    warnings.warn(f"{file}: {problem}", stacklevel=3)
+        for track in self._tracks:
+            if track.topic == topic:
+                track.check(model)
+        handle = _native.open_recording(self._paths, model.node, topic.encode(errors="surrogateescape"))
+        yield handle
+        for line in _native.recording_complaints(handle).splitlines():
+            warnings.warn(line.removeprefix("warning: "), stacklevel=3)
 
     def samples(self, topic: str | None = None, type: type | None = None) -> Iterator[Sample[Any]]:
         """The samples of a topic one by one, in the order of their recording."""
@@ -140,12 +146,5 @@ class Recording:
 
 
 def read_recording(path: StrPath, *more: StrPath) -> Recording:
-    """Opens MCAP files, or folders of them. The files follow each other in the order of their start."""
-    files: list[Path] = []
-    for each in map(Path, (path, *more)):
-        # A recorder that is killed while it starts a new part leaves that part empty.
-        found = [file for file in sorted(each.glob("*.mcap")) if file.stat().st_size] if each.is_dir() else [each]
-        if not found:
-            raise NotFoundError(f"{each} has no .mcap file; convert other bags with `ros2 bag convert`")
-        files += (file.resolve() for file in found)
-    return Recording(list(dict.fromkeys(files)))
+    """Opens what `apus info` opens: MCAP files, bags of ROS 2, or their folders. Files are merged in order of time."""
+    return Recording([Path(each) for each in (path, *more)])

@@ -5,7 +5,7 @@ if python_dir == ''
   python_dir = python_installation.found() ? python_installation.get_install_dir(pure: false) : 'lib/python3/dist-packages'
 endif
 python_package = [shared_module('_native', name_prefix: '', name_suffix: 'abi3.so', link_whole: python_lib,
-  dependencies: [apus_dep, mcap_dep, base64_dep], link_args: python_link_args, install: true, install_dir: python_dir / 'apus',
+  dependencies: [apus_dep, recording_deps], link_args: python_link_args, install: true, install_dir: python_dir / 'apus',
   install_rpath: get_option('prefix') == '/usr' ? '' : get_option('prefix') / get_option('libdir'))]
 foreach name : ['__init__.py', '_arrays.py', '_arrow.py', '_callbacks.py', '_cast.py', '_compare.py', '_cycles.py', '_declare.py',
                 '_entity.py', '_errors.py', '_load.py', '_loan.py', '_model.py', '_native.pyi', '_participant.py',

@@ -56,9 +56,12 @@ bool texts_of(PyObject *tuple, struct texts *out)
 	out->at = calloc((size_t)count, sizeof(*out->at));
 	if (!out->at)
 		return PyErr_NoMemory();
-	for (; out->count < count; out->count++)
-		if (!PyArg_Parse(PyTuple_GetItem(tuple, out->count), "s", &out->at[out->count]))
+	for (; out->count < count; out->count++) {
+		PyObject *item = PyTuple_GetItem(tuple, out->count);
+
+		if (!PyArg_Parse(item, PyBytes_Check(item) ? "y" : "s", &out->at[out->count]))
 			return false;
+	}
 	return true;
 }
 

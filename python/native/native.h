@@ -61,7 +61,7 @@ PyObject *text_of(const char *text);
 bool append_new(PyObject *list, PyObject *item);
 void free_object(void *object);
 
-/** The strings of a tuple, which must outlive them. Free `at`. */
+/** The strings or bytes of a tuple, which must outlive them. Free `at`. */
 struct texts {
 	const char **at;
 	uint32_t count;
@@ -118,6 +118,8 @@ extern PyMethodDef node_functions[];
 int as_topic_node(PyObject *object, void *node_out);
 /** Builds the Python model of a descriptor of the library, which is not needed afterwards. */
 PyObject *import_type(const struct apus_type *type, PyObject *make);
+/** Makes the constants of all loaded messages attributes of their classes. */
+bool import_constants(const struct apus_ros_types *types, PyObject *make);
 
 /* ---- to_python.c, from_python.c: values ---- */
 
@@ -235,6 +237,6 @@ extern PyMethodDef participant_functions[], endpoint_functions[], status_functio
 /** take.c: the next sample with data; NULL without an exception if there is none now. */
 PyObject *take_one(PyObject *handle);
 /** recording.c: the next selected message, which is valid until the next call. */
-bool recording_next(struct handle *h, struct apus_sample *sample_out);
+bool next_recorded(struct handle *h, struct apus_sample *sample_out);
 
 #endif

@@ -242,8 +242,7 @@ static PyObject *builtin_type(PyObject *Py_UNUSED(module), PyObject *arguments)
 				       : Py_NewRef(Py_None);
 }
 
-/* Makes the constants of all loaded messages attributes of their classes. */
-static bool import_constants(const struct apus_ros_types *types, PyObject *make)
+bool import_constants(const struct apus_ros_types *types, PyObject *make)
 {
 	const struct apus_ros_definition *d;
 

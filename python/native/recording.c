@@ -1,151 +1,241 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One MCAP file as a source of samples. Only one iterator uses a handle. */
+/* A recording as a source of samples, read by the code of the commands. Only one iterator uses a handle. */
 #include "python/native/native.h"
 
-#include "toolkit/mcap/reader.h"
+#include <stdarg.h>
 
-#include <errno.h>
-#include <unistd.h>
+#include "toolkit/common/terminal.h"
+#include "toolkit/recording/recording.h"
 
-/* What _recording.py says of each channel id. */
-struct channel_row {
-	int64_t seq_base; /* negative: the channel is not selected */
-	struct apus_guid writer;
+struct source {
+	struct recording recording;
+	struct catalog catalog;
+	FILE *log; /* a line for each complaint */
+	char *log_text;
+	size_t log_bytes;
 };
 
-struct recording {
-	int fd;
-	struct mcap_reader *reader;
-	struct mcap_cursor *cursor;
-	char problem[256]; /* the first damage */
-	size_t channel_count;
-	struct channel_row channels[];
-};
+/* ---- complaints ---- */
 
-static void note_problem(void *user, const char *problem)
+/* That of the source on which this thread works. */
+static _Thread_local FILE *current_log;
+
+static void note_complaint(const char *format, va_list arguments)
 {
-	struct recording *r = user;
-
-	if (!r->problem[0])
-		snprintf(r->problem, sizeof(r->problem), "%s", problem);
+	if (ftell(current_log) > 0)
+		fputc('\n', current_log);
+	vfprintf(current_log, format, arguments);
 }
+
+/* These two take the place of terminal.c, since a library must not print. */
+int complain(const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	note_complaint(format, arguments);
+	va_end(arguments);
+	return EXIT_USAGE;
+}
+
+int complain_failed(const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	note_complaint(format, arguments);
+	va_end(arguments);
+	return EXIT_FAILED;
+}
+
+static const char *complaints_of(struct source *s)
+{
+	return fflush(s->log) == 0 ? s->log_text : "no memory";
+}
+
+/* ---- opening ---- */
 
 static void destroy(struct handle *h)
 {
-	struct recording *r = h->entity;
+	struct source *s = h->entity;
 
-	mcap_cursor_destroy(r->cursor);
-	mcap_reader_close(r->reader);
-	if (r->fd >= 0)
-		close(r->fd);
-	free(r);
+	for (struct track *t = s->recording.tracks; t; t = t->next)
+		free(t->user);
+	recording_close(&s->recording);
+	catalog_fini(&s->catalog);
+	if (s->log)
+		fclose(s->log);
+	free(s->log_text);
+	free(s);
 }
 
-/* Returns 0 or -errno. */
-static int open_file(struct recording *r, const char *path)
+/* A selected track has its writer's GUID as `user`. Returns false without memory. */
+static bool select_track(struct track *t)
 {
-	int rc;
+	struct apus_guid *guid = t->user = calloc(1, sizeof(*guid));
+	size_t digits = 0;
 
-	r->fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	if (r->fd < 0)
-		return -errno;
-	rc = mcap_reader_open(r->fd,
-			      &(struct mcap_reader_options){.report = note_problem, .user = r},
-			      &r->reader);
-	if (rc == 0 && !(r->cursor = mcap_cursor_create(r->reader, 0, UINT64_MAX)))
-		return -ENOMEM;
-	return rc;
+	for (const char *at = t->writer; guid && *at && digits < 2 * sizeof(guid->bytes); at++) {
+		char *end, text[2] = {*at};
+		const unsigned long value = strtoul(text, &end, 16);
+
+		if (end != text)
+			guid->bytes[digits / 2] |= (uint8_t)(digits % 2 ? value : value << 4);
+		digits += end != text;
+	}
+	return guid != NULL;
+}
+
+/* Without a topic, all tracks are selected and get their types. Returns a result code. */
+static int open_source(struct source *s, const struct texts *paths, const char *topic)
+{
+	struct recording *r = &s->recording;
+
+	current_log = s->log = open_memstream(&s->log_text, &s->log_bytes);
+	if (!s->log)
+		return APUS_ENOMEM;
+	s->catalog.prefers_ros = true;
+	if (recording_open(r, paths->at, paths->count, topic ? NULL : &s->catalog) != EXIT_DONE)
+		return r->part_count ? APUS_EINVAL : APUS_ENOENT;
+	for (struct track *t = r->tracks; t; t = t->next)
+		if (strcmp(t->encoding, "cdr") == 0 && (!topic || strcmp(t->name, topic) == 0) &&
+		    !select_track(t))
+			return APUS_ENOMEM;
+	recording_rewind(r, 0, APUS_INFINITE_NS);
+	return 0;
 }
 
 static PyObject *open_recording(PyObject *Py_UNUSED(module), PyObject *arguments)
 {
-	const char *path, *channels = "";
+	const char *topic = NULL;
+	struct texts paths = {0};
+	struct handle *h = NULL;
 	struct node *n = NULL;
-	Py_ssize_t bytes = 0;
-	struct recording *r;
-	struct handle *h;
-	int rc = -ENOMEM;
+	int rc = APUS_ENOMEM;
+	struct source *s;
+	PyObject *tuple;
 
-	if (!PyArg_ParseTuple(arguments, "y|O&y#", &path, as_topic_node, &n, &channels, &bytes) ||
-	    !(h = handle_create(RECORDING, NULL, n)))
-		return NULL;
-	h->destroy = destroy;
-	h->entity = r = calloc(1, sizeof(*r) + (size_t)bytes);
-	if (r) {
-		memcpy(r->channels, channels, (size_t)bytes);
-		r->channel_count = (size_t)bytes / sizeof(r->channels[0]);
-		WITHOUT_GIL(rc = open_file(r, path));
+	if (PyArg_ParseTuple(arguments, "O|O&y", &tuple, as_topic_node, &n, &topic) &&
+	    texts_of(tuple, &paths))
+		h = handle_create(RECORDING, NULL, n);
+	s = h ? calloc(1, sizeof(*s)) : NULL;
+	if (s) {
+		h->destroy = destroy;
+		h->entity = s;
+		WITHOUT_GIL(rc = open_source(s, &paths, topic));
 	}
-	if (rc == 0)
-		return (PyObject *)h;
-	Py_DECREF((PyObject *)h);
-	errno = -rc;
-	return rc == -EILSEQ ? PyErr_Format(PyExc_ValueError, "%s is not an MCAP file", path)
-			     : PyErr_SetFromErrnoWithFilename(PyExc_OSError, path);
+	free(paths.at);
+	return h ? handle_finish(h, rc, s && s->log ? complaints_of(s) : NULL) : NULL;
 }
 
-bool recording_next(struct handle *h, struct apus_sample *sample_out)
-{
-	const struct recording *r = h->entity;
-	struct mcap_message m;
+/* ---- reading ---- */
 
+static struct track *next_sample(struct source *s, struct apus_raw_sample *sample_out)
+{
+	struct track *t;
+
+	current_log = s->log;
 	do
-		if (!mcap_cursor_next(r->cursor, &m))
-			return false;
-	while (m.channel >= r->channel_count || r->channels[m.channel].seq_base < 0);
-	*sample_out =
-		(struct apus_sample){m.data, (uint32_t)m.bytes,
-				     .info = {.writer = r->channels[m.channel].writer,
-					      .seq = r->channels[m.channel].seq_base + m.sequence,
-					      .source_time_ns = (int64_t)m.publish_time_ns,
-					      .reception_time_ns = (int64_t)m.log_time_ns,
-					      .instance_state = APUS_STATE_ALIVE,
-					      .valid_data = true}};
-	return true;
+		t = recording_next(&s->recording, sample_out);
+	while (t && sample_out->kind != APUS_ALIVE);
+	return t;
 }
 
-static PyObject *describe_channel(const struct mcap_channel *c)
+bool next_recorded(struct handle *h, struct apus_sample *sample_out)
 {
-	const struct mcap_schema *schema =
-		c->schema ? c->schema : &(struct mcap_schema){"", "", ""};
-	PyObject *pairs = PyList_New(0);
+	struct apus_raw_sample s;
+	const struct track *t = next_sample(h->entity, &s);
 
-	for (size_t i = 0; pairs && i < c->metadata_count; i++)
-		if (!append_new(pairs, Py_BuildValue("NN", text_of(c->metadata[i].key),
-						     text_of(c->metadata[i].value))))
-			Py_CLEAR(pairs);
-	return pairs ? Py_BuildValue("iNkNNNN", c->id, text_of(c->topic), c->message_count,
-				     text_of(schema->name), text_of(schema->encoding),
-				     text_of(schema->data), pairs)
+	if (t)
+		*sample_out =
+			(struct apus_sample){s.payload, s.payload_bytes,
+					     .info = {.writer = *(struct apus_guid *)t->user,
+						      .seq = s.seq,
+						      .source_time_ns = s.source_time_ns,
+						      .reception_time_ns = s.reception_time_ns,
+						      .instance_state = APUS_STATE_ALIVE,
+						      .valid_data = true}};
+	return t != NULL;
+}
+
+static void count_samples(struct source *s)
+{
+	struct apus_raw_sample sample;
+	struct track *t;
+
+	for (t = s->recording.tracks; t; t = t->next)
+		t->sample_count = 0;
+	while ((t = next_sample(s, &sample)))
+		t->sample_count++;
+}
+
+/* ---- describing ---- */
+
+static PyObject *model_of(const struct source *s, const struct track *t, PyObject *make)
+{
+	const struct apus_ros_types *set = catalog_ros_types_of(&s->catalog, t->type);
+
+	if (!t->type)
+		return Py_NewRef(Py_None);
+	return !set || import_constants(set, make) ? import_type(t->type, make) : NULL;
+}
+
+static PyObject *describe_track(const struct source *s, const struct track *t, PyObject *make)
+{
+	PyObject *model = model_of(s, t, make);
+	/* Otherwise the type is a guess from its name. */
+	const bool is_recorded = !t->ros_type || strcmp(t->schema_encoding, "ros2msg") == 0;
+
+	return model ? Py_BuildValue("NKNNiN", text_of(t->name),
+				     (unsigned long long)t->sample_count, text_of(t->schema_name),
+				     model, is_recorded, text_of(t->idl))
 		     : NULL;
 }
 
-static PyObject *describe_recording(PyObject *Py_UNUSED(module), PyObject *handle)
+/* With `is_exact`, the counts leave out the copies, for which the call reads all files. */
+static PyObject *describe_recording(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	PyObject *handle, *make, *tracks;
+	struct handle *h;
+	struct source *s;
+	int is_exact;
+
+	if (!PyArg_ParseTuple(arguments, "OpO", &handle, &is_exact, &make) ||
+	    !(h = pin(handle, RECORDING)))
+		return NULL;
+	s = h->entity;
+	if (is_exact && s->recording.copies.is_possible)
+		WITHOUT_GIL(count_samples(s));
+	tracks = PyList_New(0);
+	for (const struct track *t = s->recording.tracks; tracks && t; t = t->next)
+		if (t->user && !append_new(tracks, describe_track(s, t, make)))
+			Py_CLEAR(tracks);
+	return unpinned(h, tracks);
+}
+
+static PyObject *recording_files(PyObject *Py_UNUSED(module), PyObject *handle)
 {
 	struct handle *h = pin(handle, RECORDING);
-	const struct mcap_contents *contents;
-	const struct recording *r;
-	PyObject *channels;
+	const struct recording *r = h ? &((struct source *)h->entity)->recording : NULL;
+	PyObject *files = h ? PyList_New(0) : NULL;
 
-	if (!h)
-		return NULL;
-	r = h->entity;
-	contents = mcap_reader_contents(r->reader);
-	channels = PyList_New(0);
-	for (uint32_t id = 0; channels && id < contents->channel_ids; id++) {
-		const struct mcap_channel *c = mcap_reader_channel(r->reader, (uint16_t)id);
+	for (size_t i = 0; files && i < r->part_count; i++)
+		if (!append_new(files, PyBytes_FromString(r->parts[i]->path)))
+			Py_CLEAR(files);
+	return h ? unpinned(h, files) : NULL;
+}
 
-		if (c && strcmp(c->encoding, "cdr") == 0 &&
-		    !append_new(channels, describe_channel(c)))
-			Py_CLEAR(channels);
-	}
-	return unpinned(h, channels ? Py_BuildValue("kNN", contents->start_ns, channels,
-						    text_of(r->problem))
-				    : NULL);
+static PyObject *recording_complaints(PyObject *Py_UNUSED(module), PyObject *handle)
+{
+	struct handle *h = pin(handle, RECORDING);
+
+	return h ? unpinned(h, text_of(complaints_of(h->entity))) : NULL;
 }
 
 PyMethodDef recording_functions[] = {
 	{"open_recording", open_recording, METH_VARARGS},
-	{"describe_recording", describe_recording, METH_O},
+	{"describe_recording", describe_recording, METH_VARARGS},
+	{"recording_files", recording_files, METH_O},
+	{"recording_complaints", recording_complaints, METH_O},
 	{0},
 };

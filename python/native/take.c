@@ -52,7 +52,7 @@ static int fill(struct handle *h, size_t wanted)
 	if (b->at < b->count)
 		return (int)(b->count - b->at);
 	count = h->kind == RECORDING
-			? recording_next(h, b->samples)
+			? next_recorded(h, b->samples)
 			: apus_take(h->entity, b->samples,
 				    wanted < BATCH_SAMPLES ? (uint32_t)wanted : BATCH_SAMPLES,
 				    NULL);

@@ -218,14 +218,17 @@ static int inspect(const char *path, struct inspector *in)
 	complete_types(in);
 	for (in->version = in->d.versions; in->version; in->version = in->version->next)
 		if (in->version->id == in->version->place &&
-		    topic_selected(w->patterns, w->pattern_count, in->version->publication.topic))
+		    topics_select(w->topics, in->version->publication.topic,
+				  in->version->publication.topic))
 			database_visit_origins(&in->d, in->version, 0, on_origin, in);
 	if (in->d.failed || in->d.damages)
 		rc = EXIT_FAILED;
-	if (rc == EXIT_DONE && !in->origin_count && (w->pattern_count || w->stream || w->writer))
+	if (rc == EXIT_DONE && !in->origin_count && (w->topics->count || w->stream || w->writer))
 		rc = complain(
 			"%s has no such topic, stream or writer; --list alone shows what it has",
 			path);
+	if (rc == EXIT_DONE && !topics_check(w->topics, "", "the file has no such topic"))
+		rc = EXIT_USAGE;
 	if (fflush(stdout) != 0 || ferror(stdout))
 		rc = errno == EPIPE
 			     ? rc

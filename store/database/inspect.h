@@ -4,10 +4,10 @@
 #define APUS_STORE_INSPECT_H
 
 #include "store/database/database.h"
+#include "toolkit/common/topics.h"
 
 struct inspection {
-	const char *const *patterns; /**< of the topics; none: all */
-	size_t pattern_count;
+	struct topics *topics;
 	const char *stream, *writer; /**< a name, and a GUID as text; NULL: any */
 	int64_t first_seq, last_seq; /**< of the samples to print */
 	bool as_json;                /**< of the list */

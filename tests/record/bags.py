@@ -29,11 +29,31 @@ def sized(*fields):
     return b"".join(len(field).to_bytes(4, "little") + field for field in fields)
 
 
+def put(opcode, layout, *values, rest=b""):
+    return struct.pack("<BQ" + layout, opcode, struct.calcsize("<" + layout) + len(rest), *values) + rest
+
+
+def write_recording(path, writers, messages, skew=0):
+    """A file as of `apus record`, of the type Count. `writers` maps numbers to the dds.* keys of their channels.
+
+    A message is (writer, sequence number, nanoseconds, n). `skew` is the lead of the recorder's clock.
+    """
+    def channel(number, writer, topic="T", **keys):
+        pairs = {"writer": f"{writer + 1:032x}", "type": "Count", "keyed": "false", **keys}
+        metadata = sized(*(text for key, value in pairs.items() if value for text in (f"dds.{key}", str(value))))
+        return put(4, "HH", number, 1, rest=sized(topic, "cdr", metadata))
+
+    data = b"\x89MCAP0\r\n" + put(1, "", rest=sized("", "test"))
+    data += put(3, "H", 1, rest=sized("Count", "omgidl", "@final struct Count { long n; };"))
+    for writer, keys in writers.items():
+        data += channel(writer, writer, **{**keys, "ended": None})
+        data += channel(100 + writer, writer, **keys) if keys.get("ended") else b""
+    data += b"".join(put(5, "HIQQ", writer, seq, ns + skew, ns - 1, rest=count(n)) for writer, seq, ns, n in messages)
+    path.write_bytes(data + put(15, "I", 0) + put(2, "QQI", 0, 0, 0) + data[:8])
+
+
 def write_mcap(path, topics, messages, stated_start=None):
     """One chunk and a summary."""
-    def put(opcode, layout, *values, rest=b""):
-        return struct.pack("<BQ" + layout, opcode, struct.calcsize("<" + layout) + len(rest), *values) + rest
-
     ids = {name: n for n, name in enumerate(topics, 1)}
     definitions = counts = b""
     for name, topic in topics.items():

@@ -43,10 +43,10 @@ def shape(color, x):
 
 
 class Process:
-    def __init__(self, argv, stem, env, **options):
+    def __init__(self, argv, stem, env, stdin=subprocess.PIPE, **options):
         self.argv, self._out, self._err = argv, stem.with_suffix(".out"), stem.with_suffix(".err")
         with open(self._out, "wb") as out, open(self._err, "wb") as err:
-            self.child = subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=out, stderr=err, env=env, **options)
+            self.child = subprocess.Popen(argv, stdin=stdin, stdout=out, stderr=err, env=env, **options)
 
     @property
     def out(self):
@@ -70,7 +70,8 @@ class Process:
         return self
 
     def wait(self, code=0):
-        self.child.stdin.close()
+        if self.child.stdin:
+            self.child.stdin.close()
         got = self.child.wait(PATIENCE_S)
         assert got == code, f"{self.argv}: exit code {got}, expected {code}: {self.err}"
         return self

@@ -109,6 +109,14 @@ def test_schemas(rig):
         assert "data" in empty and "payload" in bad and "demo/msg/Bad:2: " in info.err, info.err
 
 
+def test_surplus_bytes_are_ignored_as_in_ros(rig):
+    write_mcap(rig.dir / "a.mcap", ONE, [("/t", n, count(n) + bytes(4 * n)) for n in range(4)])
+    equal(values(rig.samples("a.mcap", "--filter", "n > 0")), [1, 2, 3])
+    sub = rig.subscribe("/t", 4, *define(rig))
+    rig.run("replay", "a.mcap", "--wait-matched", 1)
+    equal(values(sub.wait().lines()), [0, 1, 2, 3])
+
+
 def test_a_bag_without_schemas_takes_local_files(rig):
     write_db3(rig.dir / "a.db3", {"/t": Topic(encoding="")}, series(range(3)))
     assert "--msg-path" in rig.run("info", "a.db3", "--filter", "n = 1", code=2).err

@@ -57,6 +57,28 @@ def test_our_files_are_read_and_decoded(rig):
         equal((lines[40]["topic"], lines[40]["value"]["kind"]), ("Quotes/_instance_events", 1))
 
 
+NAMES_IDL = """
+module common { enum Kind { BUY, SELL }; };
+module _module {
+  @final struct _Map { long _sequence; };
+  @final union Choice switch (common::Kind) { case common::BUY: long buy; case common::SELL: double sell; };
+  @final struct _Struct { _Map first; Choice choice; long byte; sequence<string<4> > texts; };
+};
+"""
+
+
+def test_names_that_are_keywords(rig):
+    oracles()
+    (rig.dir / "names.idl").write_text(NAMES_IDL)
+    recorder = rig.start("record", "-o", "a.mcap", "--count", 1)
+    rig.publish("T", [{"first": {"sequence": 1}, "choice": {"sell": 0.5}, "byte": 2, "texts": ["a"]}],
+                "--idl", "names.idl", "--type", "module::Struct")
+    recorder.wait()
+    (line,) = node(rig, "read", "a.mcap")
+    equal(line["value"], {"first": {"_sequence": 1}, "choice": {"sell": 0.5}, "_byte": 2,
+                          "texts": ["a"]})
+
+
 def record_scan(rig, *words, **options):
     (rig.dir / "ros.idl").write_text(ROS_IDL)
     recorder = rig.start("record", "--ros", "/sc*", "-o", "a.mcap", "--force", "--count", 1, **options)

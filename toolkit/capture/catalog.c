@@ -163,6 +163,16 @@ const struct apus_type *catalog_from_ros(struct catalog *c, const char *name, co
 	return e ? e->type : NULL;
 }
 
+const struct apus_ros_types *catalog_ros_types_of(const struct catalog *c,
+						  const struct apus_type *type)
+{
+	const struct catalog_entry *e = c->entries;
+
+	while (e && e->type != type)
+		e = e->next;
+	return e ? e->set : NULL;
+}
+
 /* ---- IDL ---- */
 
 #ifdef APUS_HAVE_IDL
@@ -231,25 +241,33 @@ static const struct apus_type *compile(const struct catalog *c, const char *path
 	return type;
 }
 
+/* An #include, also one split over lines, could make the compiler read any local file. */
+bool catalog_is_self_contained(const char *idl)
+{
+	return !strchr(idl, '#') ||
+	       !(strstr(idl, "include") || strstr(idl, "\\\n") || strstr(idl, "\\\r"));
+}
+
+#ifdef APUS_HAVE_IDL
 static const struct apus_type *compile_text(struct catalog *c, const char *idl, const char *name)
 {
-	char path[] = "/tmp/apus-schema-XXXXXX.idl";
+	char path[] = "/tmp/apus-schema-XXXXXX.idl", plain[1024] = "";
+	size_t bytes = 0;
 	const struct apus_type *type = NULL;
 	int64_t start_ns = session_now_ns();
 	int fd;
 
-	if (c->text_ns > TEXT_BUDGET_NS)
-		return NULL;
-	/* A schema is self-contained. An #include, also one split over lines, could make
-	 * the compiler read any local file. */
-	if (strchr(idl, '#') &&
-	    (strstr(idl, "include") || strstr(idl, "\\\n") || strstr(idl, "\\\r")))
+	if (c->text_ns > TEXT_BUDGET_NS || !catalog_is_self_contained(idl))
 		return NULL;
 	fd = mkostemps(path, 4, O_CLOEXEC);
 	if (fd < 0)
 		return NULL;
+	/* A leading underscore is an escape, and no part of an identifier. */
+	for (const char *at = name; *at && bytes < sizeof(plain) - 1; at++)
+		if (*at != '_' || (at > name && at[-1] != ':'))
+			plain[bytes++] = *at;
 	if (write(fd, idl, strlen(idl)) == (ssize_t)strlen(idl))
-		type = compile(c, path, name, true);
+		type = compile(c, path, plain, true);
 	close(fd);
 	unlink(path);
 	c->text_ns += session_now_ns() - start_ns;
@@ -258,6 +276,13 @@ static const struct apus_type *compile_text(struct catalog *c, const char *idl, 
 			"warning: compiling schemas takes too long; the remaining types stay unknown");
 	return type;
 }
+#else
+static const struct apus_type *compile_text(struct catalog *c, const char *idl, const char *name)
+{
+	(void)c, (void)idl, (void)name;
+	return NULL;
+}
+#endif
 
 const struct apus_type *catalog_from_text(struct catalog *c, const char *idl, const char *name)
 {

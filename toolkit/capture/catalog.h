@@ -8,6 +8,7 @@
 #define APUS_TOOLS_CAPTURE_CATALOG_H
 
 #include <apus/raw.h>
+#include <apus/ros_types.h>
 
 #include "toolkit/idl/options.h"
 
@@ -16,6 +17,7 @@ struct catalog {
 	struct option_list idl_files; /**< --idl */
 	struct idl_options idl_options;
 	struct option_list msg_directories; /**< --msg-path */
+	bool prefers_ros; /**< a `ros2msg` schema, which has the constants, wins over a recorded TypeObject */
 	struct catalog_entry *entries;
 	size_t schema_bytes; /**< memory that the types of untrusted schemas take */
 	int64_t text_ns;     /**< time spent on compiling untrusted text */
@@ -59,6 +61,12 @@ const struct apus_type *catalog_from_ros(struct catalog *catalog, const char *na
 					 const char *schema, const char *hash);
 /** Looks in the --idl files. */
 const struct apus_type *catalog_from_files(struct catalog *catalog, const char *name);
+
+/** Whether untrusted IDL text can be compiled without reading any other file. */
+bool catalog_is_self_contained(const char *idl);
+/** The ROS definitions that a type comes from, or NULL. */
+const struct apus_ros_types *catalog_ros_types_of(const struct catalog *catalog,
+						  const struct apus_type *type);
 
 /** Whether a sample is one of the type. A built-in type that was chosen by name may not be. */
 bool type_fits(const struct apus_type *type, const struct apus_raw_sample *sample);

@@ -2,7 +2,6 @@
 /* The description of a writer; see publication.h. */
 #include "toolkit/capture/publication.h"
 
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -132,12 +131,4 @@ void publication_offer_representation(struct apus_qos *qos, const void *payload,
 	/* The encapsulation ids of XCDR1 are 0 to 3 (XTypes 1.3 table 60). */
 	qos->representations[0] = ((const uint8_t *)payload)[1] > 3 ? APUS_XCDR2 : APUS_XCDR1;
 	qos->representation_count = 1;
-}
-
-bool topic_selected(const char *const *patterns, size_t count, const char *topic)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(patterns[i], topic) == 0 || fnmatch(patterns[i], topic, 0) == 0)
-			return true;
-	return count == 0;
 }

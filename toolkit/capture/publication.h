@@ -69,7 +69,4 @@ static inline struct apus_raw_sample sample_copy(const struct apus_raw_sample *s
 	return copy;
 }
 
-/** Whether a topic matches one of the shell patterns; true if there are none. */
-bool topic_selected(const char *const *patterns, size_t count, const char *topic);
-
 #endif

@@ -10,6 +10,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <apus/group.h>
 #include <apus/log.h>
 #include <apus/store.h>
 #include <apus/stream.h>
@@ -51,6 +52,7 @@ struct tap {
 	const struct tap_options *options;
 	const struct tap_handler *handler;
 	struct apus_graph_watch *watch;
+	struct apus_subscriber *ordered; /* of the readers that keep the order between topics */
 	int event_fd;
 	/* Sources that wait for their type, the oldest first; the polling thread's. */
 	struct source *untyped;
@@ -115,6 +117,13 @@ static uint8_t durability_for(const struct tap *t, const struct apus_qos *offere
 								: t->options->max_durability;
 }
 
+/* Whether the library can merge a writer with the others of its publisher. */
+static bool is_ordered(const struct tap *t, const struct apus_qos *offered)
+{
+	return t->options->may_delay && offered->ordered_access &&
+	       offered->access_scope == APUS_SCOPE_GROUP && offered->reliability == APUS_RELIABLE;
+}
+
 /* A reader for another version of the type may filter differently, or not at all. */
 static bool filters_alike(const struct tap *t, const struct subscription *sub,
 			  const struct source *s)
@@ -129,6 +138,7 @@ static bool serves(const struct tap *t, const struct subscription *sub, const st
 
 	return filters_alike(t, sub, s) && a->reliability == b->reliability &&
 	       a->ownership == b->ownership && durability_for(t, a) == durability_for(t, b) &&
+	       is_ordered(t, a) == is_ordered(t, b) &&
 	       publication_same_place(&sub->publication, &s->publication);
 }
 
@@ -167,6 +177,8 @@ static unsigned awaited_kinds(const struct tap *t, const struct source *s)
 	const unsigned own = kind_of(s->home);
 	unsigned kinds = 1U << own;
 
+	if (is_ordered(t, &s->publication.qos))
+		return kinds;
 	for (const struct subscription *sub = t->subscriptions; sub && t->options->may_delay;
 	     sub = sub->next)
 		if ((kind_of(sub) & ~own) == 0 &&
@@ -421,6 +433,11 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 		s->has_sent = true;
 	if (s && s->has_dialect)
 		sample = apus_raw_sample_standard(sample, s->resolved ? s->type : sub->type);
+	/* Once its own reader has begun, a plain one would bring a writer's changes ahead of their turn. */
+	if (s && sub == s->home && is_ordered(t, &s->publication.qos))
+		s->heeds_home_only = true;
+	if (s && s->heeds_home_only && !is_ordered(t, &sub->publication.qos))
+		s = NULL;
 	if (s && (sub == s->former_home || filters_alike(t, sub, s)) &&
 	    !((s->is_of_store || apus_guid_is_stream(&s->origin)) &&
 	      take_original(sub, s, sample))) {
@@ -550,6 +567,11 @@ static void subscribe(struct tap *t, const struct source *s)
 	for (uint32_t i = 0; i < offered->partition_count && i < QOS_PARTITIONS_MAX; i++) {
 		name_fitting(offered->partitions[i], names[i]);
 		partitions[qos.partition_count++] = names[i];
+	}
+	if (is_ordered(t, offered)) {
+		qos.access_scope = APUS_SCOPE_GROUP;
+		qos.ordered_access = true;
+		o.subscriber = t->ordered;
 	}
 	if (filter_applies(t, s)) {
 		o.type = s->type;
@@ -819,6 +841,10 @@ int tap_create(struct apus_participant *participant, const struct tap_options *o
 	t->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	*tap_out = t;
 	if (t->event_fd >= 0 &&
+	    apus_subscriber_create(
+		    participant,
+		    &(struct apus_group_options){APUS_SCOPE_GROUP, .ordered_access = true},
+		    &t->ordered) == 0 &&
 	    apus_graph_watch_create(participant, on_graph_change, t, &t->watch) == 0)
 		return EXIT_DONE;
 	tap_destroy(t);
@@ -864,6 +890,8 @@ void tap_destroy(struct tap *t)
 		publication_fini(&sub->publication);
 		free(sub);
 	}
+	if (t->ordered)
+		apus_subscriber_destroy(t->ordered);
 	origins_free(t->origins);
 	if (t->event_fd >= 0)
 		close(t->event_fd);

@@ -52,10 +52,11 @@ struct source {
 	struct subscription *carrier; /* has had the first change of a feed */
 	int64_t fetch_end_ns;         /* monotonic; 0 before the first fetch */
 	bool is_fetching, has_hash;
-	bool awaits_change; /* under the lock: its first change starts a second fetch */
-	bool has_sent;      /* under the lock */
-	bool has_begun;     /* on_source has seen it */
-	bool has_dialect;   /* its samples may need a conversion, which takes the type */
+	bool awaits_change;   /* under the lock: its first change starts a second fetch */
+	bool has_sent;        /* under the lock */
+	bool has_begun;       /* on_source has seen it */
+	bool heeds_home_only; /* under the lock */
+	bool has_dialect;     /* its samples may need a conversion, which takes the type */
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
 };
 
@@ -86,7 +87,8 @@ struct tap_options {
 	bool has_servers;          /**< writers may be found through Discovery Servers */
 	bool types_first;          /**< search the IDL files, too, before subscribing */
 	bool defers_acks;          /**< see tap_mark() */
-	/** For the sake of order, on_sample may follow the acknowledgement of a writer's own reader. */
+	/** For the sake of order, on_sample may follow the acknowledgement of a writer's own reader, and the changes
+	 *  of an ordered publisher wait for each other. */
 	bool may_delay;
 };
 

@@ -10,18 +10,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <apus/stream.h>
+
 #include "toolkit/common/guid.h"
-#include "tools/bag/db3.h"
-#include "tools/bag/profiles.h"
+#include "toolkit/bag/db3.h"
+#include "toolkit/bag/profiles.h"
 #include "toolkit/common/private_file.h"
 #include "toolkit/common/terminal.h"
-#include "tools/record/layout.h"
+#include "toolkit/recording/layout.h"
 #include "toolkit/common/ros.h"
 
 #define CHUNK_BYTES   ((size_t)1 << 20)
 #define IDL_BYTES_MAX ((size_t)4 << 20)
 #define PARTS_CHECKED 10000 /* all numbers of four digits */
-#define PAIRS_MAX     (QOS_PARTITIONS_MAX + POLICY_DATA_COUNT + 12)
+#define PAIRS_MAX     (QOS_PARTITIONS_MAX + POLICY_DATA_COUNT + 14)
 
 /* A source in the archive. */
 struct lane {
@@ -31,7 +33,6 @@ struct lane {
 	struct apus_qos qos;
 	uint16_t data, events; /* channels in the open file; 0: none yet */
 	uint32_t sequence_high;
-	uint64_t ends; /* KIND_WRITER_ENDED events, which do not count as changes */
 };
 
 /* A schema of the open file. */
@@ -121,12 +122,10 @@ static void retire_channels(struct archive *a, struct lane *l)
 {
 	uint64_t events = mcap_writer_stored(a->writer, l->events);
 
-	l->tally.stored +=
-		mcap_writer_stored(a->writer, l->data) + (events > l->ends ? events - l->ends : 0);
+	l->tally.stored += mcap_writer_stored(a->writer, l->data) + events;
 	l->tally.bytes += mcap_writer_stored_bytes(a->writer, l->data) +
 			  mcap_writer_stored_bytes(a->writer, l->events) - events * EVENT_PAYLOAD;
 	l->data = l->events = 0;
-	l->ends = 0;
 }
 
 bool archive_finish(struct archive *a)
@@ -244,14 +243,16 @@ static char *idl_of(const struct apus_type *type)
 static int add_schema(struct archive *a, const char *name, const struct apus_type *type,
 		      const char *ros_hash)
 {
-	char ros_name[ROS_NAME_BYTES], *text;
+	char ros_name[ROS_NAME_BYTES], idl_name[1024], *text;
 	int id;
 
 	if (strcmp(name, LAYOUT_EVENT_TYPE) == 0)
 		return mcap_writer_add_schema(a->writer, name, "omgidl", LAYOUT_EVENT_IDL);
 	if (!a->options->ros) {
 		text = type ? idl_of(type) : NULL;
-		id = text ? mcap_writer_add_schema(a->writer, type->name, "omgidl", text) : 0;
+		id = text && apus_type_idl_name(type, idl_name, sizeof(idl_name)) >= 0
+			     ? mcap_writer_add_schema(a->writer, idl_name, "omgidl", text)
+			     : 0;
 		free(text);
 		return id;
 	}
@@ -289,9 +290,11 @@ static const char *topic_in_file(const struct archive *a, const struct source *s
 	return a->options->ros ? ros_topic_of(s->publication.topic) : s->publication.topic;
 }
 
-/* Returns the id of the source's new data channel, or -errno. */
-static int add_data_channel(struct archive *a, const struct source *s, const struct lane *l)
+/* Returns the id of the source's new data channel, or -errno. `ended` is a log time, or NULL. */
+static int add_data_channel(struct archive *a, const struct source *s, const struct lane *l,
+			    const char *ended)
 {
+	char stream[GUID_TEXT_BYTES];
 	char writer[GUID_TEXT_BYTES], qos[PUBLICATION_QOS_BYTES], ros_qos[PROFILE_BYTES], high[16];
 	char keys[QOS_PARTITIONS_MAX][32], *information = NULL, *mapping = NULL;
 	struct mcap_pair pairs[PAIRS_MAX] = {
@@ -314,6 +317,11 @@ static int add_data_channel(struct archive *a, const struct source *s, const str
 		if (s->data.texts[i])
 			pairs[count++] =
 				(struct mcap_pair){LAYOUT_POLICY_DATA(i), s->data.texts[i]};
+	if (apus_guid_is_stream(&s->origin) && !s->is_of_store)
+		pairs[count++] =
+			(struct mcap_pair){LAYOUT_STREAM, guid_to_text(&s->origin, stream)};
+	if (ended)
+		pairs[count++] = (struct mcap_pair){LAYOUT_ENDED, ended};
 	if (a->options->ros)
 		pairs[count++] = (struct mcap_pair){PROFILES_KEY, profiles_print(&l->qos, ros_qos)};
 	if (*s->ros_hash)
@@ -421,13 +429,26 @@ static bool prepare_channels(struct archive *a, const struct source *source, str
 	if (l->data && high != l->sequence_high && archive_flush(a))
 		retire_channels(a, l);
 	l->sequence_high = high;
-	if (!l->data && !set_channel(a, add_data_channel(a, source, l), &l->data))
+	if (!l->data && !set_channel(a, add_data_channel(a, source, l, NULL), &l->data))
 		return false;
 	return s->kind == APUS_ALIVE || l->events ||
 	       set_channel(a, add_event_channel(a, source, l), &l->events);
 }
 
-bool archive_write(struct archive *a, struct source *source, const struct apus_raw_sample *s)
+/* An end is later than each message before it, and no later than any behind it. */
+static bool write_end(struct archive *a, const struct source *source, int64_t time_ns)
+{
+	char text[24];
+	uint16_t channel;
+
+	if (a->failed || (a->channel_count >= MCAP_IDS - 4 && !(archive_finish(a) && open_part(a))))
+		return false;
+	a->last_ns = time_ns > a->last_ns ? time_ns : a->last_ns + 1;
+	snprintf(text, sizeof(text), "%" PRId64, a->last_ns);
+	return set_channel(a, add_data_channel(a, source, source->user, text), &channel);
+}
+
+static bool write_change(struct archive *a, struct source *source, const struct apus_raw_sample *s)
 {
 	struct lane *l = lane_of(a, source, s);
 	struct mcap_message m = {.data = s->payload, .bytes = s->payload_bytes};
@@ -435,7 +456,7 @@ bool archive_write(struct archive *a, struct source *source, const struct apus_r
 
 	if (!l)
 		return fail(a, -ENOMEM);
-	l->tally.offered += s->kind != KIND_WRITER_ENDED;
+	l->tally.offered++;
 	/* Readers sort by log time, so it must not run backwards. */
 	if (s->reception_time_ns > a->last_ns)
 		a->last_ns = s->reception_time_ns;
@@ -453,8 +474,14 @@ bool archive_write(struct archive *a, struct source *source, const struct apus_r
 		m.channel = l->events;
 		m.data = a->event.data;
 		m.bytes = a->event.bytes;
-		l->ends += s->kind == KIND_WRITER_ENDED;
 	}
 	rc = a->event.failed ? -ENOMEM : mcap_writer_write(a->writer, &m);
 	return rc == 0 || fail(a, rc);
+}
+
+bool archive_write(struct archive *a, struct source *source, const struct apus_raw_sample *s)
+{
+	if (s->kind != KIND_WRITER_ENDED)
+		return write_change(a, source, s);
+	return !source->user || write_end(a, source, s->reception_time_ns);
 }

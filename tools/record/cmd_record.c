@@ -18,9 +18,10 @@
 #include "toolkit/json/emit.h"
 #include "tools/record/archive.h"
 #include "tools/record/backlog.h"
-#include "tools/record/layout.h"
+#include "toolkit/recording/layout.h"
 #include "toolkit/common/ros.h"
 #include "tools/record/steady.h"
+#include "toolkit/common/topics.h"
 #include "toolkit/common/words.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
@@ -78,8 +79,7 @@ static const struct option options[] = {
 
 struct recorder {
 	struct values values;
-	const char *const *patterns;
-	size_t pattern_count;
+	struct topics topics; /* under the tap's lock */
 	struct session session;
 	struct tap_options tap_options;
 	struct tap_handler handler;
@@ -102,12 +102,11 @@ static const char *name_of(const struct recorder *r, const char *dds_topic)
 
 static bool is_wanted(void *user, const struct apus_graph_event *event)
 {
-	const struct recorder *r = user;
-	const struct option_list *excluded = &r->values.excluded;
-	const char *topic = event->endpoint ? name_of(r, event->endpoint->topic) : NULL;
+	struct recorder *r = user;
+	const struct apus_endpoint_info *e = event->endpoint;
+	const char *name = e && e->is_writer && !e->local ? name_of(r, e->topic) : NULL;
 
-	return topic && topic_selected(r->patterns, r->pattern_count, topic) &&
-	       !(excluded->count && topic_selected(excluded->items, excluded->count, topic));
+	return name && topics_select(&r->topics, name, e->topic);
 }
 
 static bool has_enough(const struct recorder *r)
@@ -139,13 +138,17 @@ static void on_sample(void *user, struct source *source, const struct apus_raw_s
 		tap_wake(r->tap);
 }
 
+/* An end matters where a replay would keep the writer's values or its ownership. A writer keeps its values
+ * through a change of QoS, and a store's values outlast its feed. */
 static void on_end(void *user, struct source *source, const struct apus_graph_event *event)
 {
+	const struct apus_qos *qos = &source->publication.qos;
+	const bool matters = qos->ownership == APUS_EXCLUSIVE ||
+			     (qos->durability != APUS_VOLATILE &&
+			      event->change >= APUS_GRAPH_LEFT && !source->is_of_store);
 	struct recorder *r = user;
 
-	(void)event;
-	if (source->publication.qos.ownership != APUS_EXCLUSIVE || !source->first_seq ||
-	    source->has_stream || has_enough(r))
+	if (!matters || !source->first_seq || source->has_stream || has_enough(r))
 		return;
 	push(r, source,
 	     (struct apus_raw_sample){.seq = source->last_seq,
@@ -318,6 +321,11 @@ static int print_summary(struct recorder *r)
 	}
 	if (r->values.json) {
 		emit_close();
+		emit_array("unseen");
+		for (size_t i = 0; i < r->topics.count; i++)
+			if (!r->topics.patterns[i].has_fitted)
+				emit_text(NULL, r->topics.patterns[i].text);
+		emit_close();
 		emit_uint("files", files);
 		emit_uint("file_bytes", archive_file_bytes(r->archive));
 		emit_end();
@@ -327,6 +335,7 @@ static int print_summary(struct recorder *r)
 		       shown_bytes(archive_file_bytes(r->archive)), files, files == 1 ? "" : "s");
 	}
 	fflush(stdout);
+	topics_check(&r->topics, "warning: ", "no writer of such a topic was seen");
 	if (r->clock.stepped_ns)
 		complain(
 			"warning: the wall clock was stepped by %+.3f s; log times follow the clock as it was at the start",
@@ -441,17 +450,20 @@ static int run(const struct command *command, int argc, char **argv)
 		rc = session_open(&r.session, &r.values.session, "apus record");
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
-	r.patterns = (const char *const *)argv;
-	r.pattern_count = (size_t)word_count;
 	signal(SIGXFSZ, SIG_IGN); /* a file size limit then fails the write like a full disk */
-	rc = backlog_init(&r.backlog, buffer_bytes) ? archive_open(&r.values.archive, &r.archive)
-						    : complain_failed("no memory");
+	rc = backlog_init(&r.backlog, buffer_bytes)
+		     ? topics_init(&r.topics, (const char *const *)argv, (size_t)word_count,
+				   &r.values.excluded)
+		     : complain_failed("no memory");
+	if (rc == EXIT_DONE)
+		rc = archive_open(&r.values.archive, &r.archive);
 	if (rc == EXIT_DONE)
 		rc = record(&r);
 	tap_destroy(r.tap);
 	session_close(&r.session);
 	archive_destroy(r.archive);
 	backlog_fini(&r.backlog);
+	topics_fini(&r.topics);
 	catalog_fini(&r.values.catalog);
 	return rc;
 }

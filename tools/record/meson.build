@@ -1,4 +1,3 @@
 # SPDX-License-Identifier: Apache-2.0
 # apus record.
 command_sources += files('archive.c', 'backlog.c', 'cmd_record.c', 'steady.c')
-command_deps += mcap_dep

@@ -9,8 +9,8 @@
 #include "toolkit/json/emit.h"
 #include "toolkit/capture/change_json.h"
 #include "toolkit/mcap/codec.h"
-#include "tools/record/layout.h"
-#include "tools/replay/recording.h"
+#include "toolkit/recording/layout.h"
+#include "tools/replay/selection.h"
 
 #define NS_PER_SEC 1000000000
 
@@ -108,9 +108,8 @@ static void print_topic(const struct values *v, const struct track *t, const str
 	if (!v->quick)
 		printf(", %s", shown_bytes(sum->bytes));
 	printf("\n  type %s, %s, %s%s\n",
-	       shown(*t->schema_name ? t->schema_name : t->publication.type_name),
-	       shown(t->encoding), *t->schema_encoding ? "schema in " : "no schema",
-	       shown(t->schema_encoding));
+	       shown(t->is_ros ? t->schema_name : t->publication.type_name), shown(t->encoding),
+	       *t->schema_encoding ? "schema in " : "no schema", shown(t->schema_encoding));
 	for (const struct track *w = t; w; w = w->next) {
 		if (!same_topic(t, w))
 			continue;
@@ -213,7 +212,7 @@ static int select_tracks(const struct values *v, struct recording *r)
 	for (struct track *t = r->tracks; t; t = t->next) {
 		struct row *row;
 
-		if (!selection_has(&v->selection, t))
+		if (!t->is_selected)
 			continue;
 		t->user = row = calloc(1, sizeof(*row));
 		if (!row || !selection_open_filter(&v->selection, t, &row->filter))
@@ -241,7 +240,7 @@ static int run(const struct command *command, int argc, char **argv)
 			"and --end");
 	rc = recording_open(&r, (const char *const *)argv, (size_t)word_count, &v.catalog);
 	if (rc == EXIT_DONE)
-		rc = selection_check(s, &r);
+		rc = selection_apply(s, &r);
 	if (rc == EXIT_DONE)
 		rc = select_tracks(&v, &r);
 	if (rc == EXIT_DONE && !v.quick)

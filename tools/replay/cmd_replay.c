@@ -8,14 +8,19 @@
 
 #include "tools/apus/commands.h"
 #include "toolkit/common/endpoint.h"
-#include "tools/bag/clock.h"
+#include "tools/replay/clock.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/losses.h"
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
 #include "toolkit/common/text.h"
-#include "tools/record/layout.h"
+#include "toolkit/recording/layout.h"
+#include "tools/replay/keyboard.h"
+#include "tools/replay/pace.h"
 #include "tools/replay/preroll.h"
+#include "tools/replay/selection.h"
+#include "tools/replay/succession.h"
+#include "tools/replay/throttle.h"
 #include "toolkit/common/ros.h"
 #include "toolkit/common/words.h"
 
@@ -25,7 +30,7 @@
 #define DISCOVERY_NS (NS_PER_SEC / 2)
 #define MATCHED_NS   (NS_PER_SEC / 5)
 #define TICK_NS      (NS_PER_SEC / 40)
-/* Changes between two looks for a signal, when there is no sleep between them. */
+/* Skipped changes between two checks for a signal. */
 #define SIGNAL_STRIDE 256
 
 struct values {
@@ -75,8 +80,10 @@ static const struct option options[] = {
 /* A selected track. */
 struct output {
 	struct player player;
+	struct throttle throttle;
 	struct apus_filter *filter;
 	uint64_t refused;
+	bool is_gone; /* its writer has ended before --start, and has taken its history along */
 };
 
 struct replay {
@@ -85,10 +92,11 @@ struct replay {
 	struct recording recording;
 	struct preroll preroll;
 	struct sim_clock clock;
+	struct succession succession;
+	struct pace pace;
+	struct apus_publisher *publishers[2];
 	int64_t rate_billionths;
-	/* This round: its start on the monotonic clock, and the recorded times of that moment and of the
-	 * last tick of /clock. */
-	int64_t start_ns, first_ns, ticked_ns;
+	int64_t ticked_ns; /* the recorded time of the last tick of /clock */
 	uint32_t max_sample_bytes;
 	uint64_t published, refused;
 };
@@ -154,8 +162,7 @@ static int select_tracks(struct replay *r)
 	for (struct track *t = r->recording.tracks; t; t = t->next) {
 		struct output *o;
 
-		if (!selection_has(&r->values.selection, t) ||
-		    t->sample_count + t->event_count == 0 || !is_playable(t))
+		if (!t->is_selected || t->sample_count + t->event_count == 0 || !is_playable(t))
 			continue;
 		t->user = o = calloc(1, sizeof(*o));
 		if (!o || !selection_open_filter(&r->values.selection, t, &o->filter))
@@ -217,12 +224,20 @@ static int create_writers(struct replay *r)
 
 	for (struct track *t = r->recording.tracks; t && rc == EXIT_DONE; t = t->next) {
 		char ros_name[ROS_NAME_BYTES];
-		struct player_options o = {topic_for(v, t, ros_name), v->qos, r->max_sample_bytes,
-					   v->fast, v->loop};
+		const struct player_options options = {r->session.participant,
+						       r->publishers,
+						       topic_for(v, t, ros_name),
+						       v->qos,
+						       r->max_sample_bytes,
+						       v->fast || r->rate_billionths > NS_PER_SEC,
+						       v->loop,
+						       v->keep_times};
+		struct output *o = t->user;
 
-		if (t->user)
-			rc = player_init(&((struct output *)t->user)->player,
-					 r->session.participant, t, &o);
+		if (o)
+			rc = player_init(&o->player, t, &options);
+		if (o && rc == EXIT_DONE)
+			rc = succession_add(&r->succession, &o->player);
 	}
 	return rc == EXIT_DONE && v->tick_ns ? sim_clock_init(&r->clock, r->session.node) : rc;
 }
@@ -231,8 +246,9 @@ static uint64_t durable_changes(const struct track *t)
 {
 	const struct output *o = t->user;
 
-	return o && o->player.qos.durability != APUS_VOLATILE ? t->sample_count + t->event_count
-							      : 0;
+	return o && o->player.qos.durability != APUS_VOLATILE
+		       ? t->sample_count + t->event_count + t->end_count
+		       : 0;
 }
 
 /* Reads the skipped part of the recording, up to its last durable change. */
@@ -252,14 +268,25 @@ static int collect_preroll(struct replay *r)
 	recording_rewind(&r->recording, 0, skipped_ns - 1);
 	for (uint64_t seen = 1;
 	     rc == EXIT_DONE && left > 0 && (t = recording_next(&r->recording, &s)); seen++) {
-		const struct output *o = t->user;
+		struct output *o = t->user;
 
 		if (seen % SIGNAL_STRIDE == 0 && session_stopped(&r->session))
 			break;
 		left -= durable_changes(t) > 0;
+		o->is_gone = s.kind == KIND_WRITER_ENDED &&
+			     o->player.qos.durability == APUS_TRANSIENT_LOCAL;
+		if (s.kind != KIND_WRITER_ENDED)
+			o->player.topic->latest = &o->player;
 		if (selection_passes(o->filter, &s))
 			rc = preroll_add(&r->preroll, &o->player, &s,
 					 (int64_t)(start_ns - (uint64_t)s.reception_time_ns));
+	}
+	/* The last writer of a topic stays, as in a whole replay. */
+	for (t = r->recording.tracks; t; t = t->next) {
+		struct output *o = t->user;
+
+		if (o && o->player.topic->latest == &o->player)
+			o->is_gone = false;
 	}
 	return rc;
 }
@@ -308,33 +335,6 @@ static int await_readers(struct replay *r)
 	return EXIT_DONE;
 }
 
-/* check_stored() deals with a writer that has had no store. */
-static int wait_delivered(struct apus_writer *writer)
-{
-	int rc = apus_writer_wait_stored(writer, SLICE_NS);
-
-	return rc == 0 || rc == APUS_ENOENT ? apus_writer_wait_acked(writer, SLICE_NS) : rc;
-}
-
-static int await_acknowledgements(struct replay *r)
-{
-	int64_t end_ns = session_deadline(r->values.timeout_ns);
-
-	for (const struct track *t = r->recording.tracks; t; t = t->next) {
-		int rc = 0;
-
-		while (t->user && (rc = wait_delivered(writer_of(t))) == APUS_ETIMEDOUT &&
-		       session_now_ns() < end_ns && !session_stopped(&r->session))
-			;
-		if (rc == 0)
-			continue;
-		complain("topic %s was not delivered to all readers: %s", shown(t->name),
-			 shown(apus_last_error(rc)));
-		return rc == APUS_ETIMEDOUT ? EXIT_TIMED_OUT : EXIT_FAILED;
-	}
-	return EXIT_DONE;
-}
-
 /* ---- playing ---- */
 
 /* Returns an exit code. A change that cannot be published is counted, and the replay goes on. */
@@ -342,8 +342,10 @@ static int publish(struct replay *r, const struct track *t, struct apus_raw_samp
 {
 	struct output *o = t->user;
 	int64_t end_ns = 0;
-	int rc;
+	int rc = succession_await_turn(&r->succession, &o->player);
 
+	if (rc != EXIT_DONE)
+		return rc;
 	if (!r->values.keep_times)
 		s->source_time_ns = INT64_MIN;
 	while ((rc = player_write(&o->player, s)) == APUS_ETIMEDOUT &&
@@ -355,7 +357,7 @@ static int publish(struct replay *r, const struct track *t, struct apus_raw_samp
 			 shown(t->name));
 		return EXIT_TIMED_OUT;
 	}
-	r->published += rc == 0 && s->kind != KIND_WRITER_ENDED;
+	r->published += rc == 0;
 	if (rc == 0 || r->session.stopped)
 		return EXIT_DONE;
 	r->refused++;
@@ -365,15 +367,6 @@ static int publish(struct replay *r, const struct track *t, struct apus_raw_samp
 	return EXIT_DONE;
 }
 
-/* Sleeps until a change is due that was recorded `offset_ns` after the first. */
-static void pace(struct replay *r, int64_t start_ns, int64_t offset_ns)
-{
-	__int128 due_ns = start_ns + (__int128)offset_ns * NS_PER_SEC / r->rate_billionths;
-
-	if (due_ns > session_now_ns())
-		session_wait(&r->session, -1, due_ns < INT64_MAX ? (int64_t)due_ns : INT64_MAX);
-}
-
 static void tick(struct replay *r, int64_t time_ns)
 {
 	r->ticked_ns = time_ns;
@@ -381,27 +374,24 @@ static void tick(struct replay *r, int64_t time_ns)
 		sim_clock_publish(&r->clock, time_ns);
 }
 
-/* Waits until a recorded time is due, and keeps /clock running meanwhile. */
-static void advance_to(struct replay *r, int64_t time_ns)
+/* Waits until a recorded time is due, and keeps /clock running meanwhile. The next sample is that of `sample_ns`. */
+static void advance_to(struct replay *r, int64_t time_ns, int64_t sample_ns)
 {
 	const struct values *v = &r->values;
 	const __int128 step_ns =
 		v->tick_ns ? ((__int128)v->tick_ns * r->rate_billionths - 1) / NS_PER_SEC + 1 : 0;
 
-	while (step_ns && r->ticked_ns + step_ns <= time_ns && !session_stopped(&r->session)) {
-		__int128 now_ns = time_ns;
+	while (step_ns && r->ticked_ns + step_ns <= time_ns) {
+		int64_t now_ns;
 
-		if (!v->fast) {
-			pace(r, r->start_ns, (int64_t)(r->ticked_ns + step_ns - r->first_ns));
-			now_ns = r->first_ns + (__int128)(session_now_ns() - r->start_ns) *
-						       r->rate_billionths / NS_PER_SEC;
-		}
+		pace_wait(&r->pace, (int64_t)(r->ticked_ns + step_ns), sample_ns);
+		if (r->session.stopped)
+			return;
 		/* A replay that is late skips ticks. The clock never passes an unpublished sample. */
-		now_ns = now_ns < time_ns ? now_ns : time_ns;
+		now_ns = pace_time(&r->pace, time_ns);
 		tick(r, (int64_t)(now_ns - (now_ns - r->ticked_ns) % step_ns));
 	}
-	if (!v->fast)
-		pace(r, r->start_ns, time_ns - r->first_ns);
+	pace_wait(&r->pace, time_ns, sample_ns);
 }
 
 static int publish_preroll(struct replay *r)
@@ -409,53 +399,96 @@ static int publish_preroll(struct replay *r)
 	int rc = EXIT_DONE;
 
 	for (struct preroll_change *c = r->preroll.first;
-	     c && rc == EXIT_DONE && !r->session.stopped; c = c->next)
-		rc = publish(r, c->track, &c->sample);
+	     c && rc == EXIT_DONE && !r->session.stopped; c = c->next) {
+		struct output *o = c->track->user;
+
+		if (c->sample.kind == KIND_WRITER_ENDED) {
+			succession_end(&r->succession, &o->player);
+		} else if (!o->is_gone) {
+			succession_begin(&r->succession, &o->player);
+			rc = publish(r, c->track, &c->sample);
+		}
+	}
+	return rc;
+}
+
+/* The ends of writers up to `ended_ns` take effect first. */
+static int play_sample(struct replay *r, const struct track *t, struct apus_raw_sample *s,
+		       int64_t ended_ns)
+{
+	struct output *o = t->user;
+	int rc = EXIT_DONE;
+
+	succession_begin(&r->succession, &o->player);
+	if (r->succession.has_news) {
+		advance_to(r, ended_ns, s->reception_time_ns);
+		rc = succession_retire(&r->succession);
+	}
+	if (rc == EXIT_DONE)
+		advance_to(r, s->reception_time_ns, s->reception_time_ns);
+	if (rc == EXIT_DONE && r->values.fast)
+		throttle_wait(&o->throttle, &r->session, &o->player, s);
+	if (rc == EXIT_DONE && !r->session.stopped)
+		rc = publish(r, t, s);
+	pace_end_step(&r->pace);
 	return rc;
 }
 
 static int play_once(struct replay *r)
 {
 	const struct values *v = &r->values;
-	int64_t last_ns = 0;
+	int64_t first_ns = 0, last_ns = 0, ended_ns = 0;
 	struct apus_raw_sample s;
 	const struct track *t;
 	uint64_t count = 0;
 	int rc = EXIT_DONE;
 
 	recording_rewind(&r->recording, v->selection.start_ns, v->selection.end_ns);
-	for (uint64_t seen = 1; rc == EXIT_DONE && (t = recording_next(&r->recording, &s));
+	for (uint64_t seen = 1;
+	     rc == EXIT_DONE && !r->session.stopped && (t = recording_next(&r->recording, &s));
 	     seen++) {
-		if (seen % SIGNAL_STRIDE == 0 && session_stopped(&r->session))
-			break;
-		if (!selection_passes(((struct output *)t->user)->filter, &s))
-			continue;
-		if (count++ == 0) {
-			r->start_ns = session_now_ns();
-			r->first_ns = s.reception_time_ns;
-			tick(r, r->first_ns);
+		struct output *o = t->user;
+
+		if (s.kind == KIND_WRITER_ENDED) {
+			succession_end(&r->succession, &o->player);
+			ended_ns = s.reception_time_ns;
+		} else if (selection_passes(o->filter, &s)) {
+			last_ns = s.reception_time_ns;
+			if (count++ == 0) {
+				pace_start(&r->pace, first_ns = last_ns);
+				tick(r, first_ns);
+			}
+			rc = play_sample(r, t, &s, ended_ns);
+		} else if (seen % SIGNAL_STRIDE == 0) {
+			session_stopped(&r->session);
 		}
-		last_ns = s.reception_time_ns;
-		advance_to(r, last_ns);
-		if (r->session.stopped)
-			break;
-		rc = publish(r, t, &s);
 	}
-	if (count > 0 && last_ns > r->ticked_ns && !r->session.stopped)
+	if (rc != EXIT_DONE || r->session.stopped)
+		return rc;
+	if (count > 0 && last_ns > r->ticked_ns)
 		tick(r, last_ns);
 	/* The next loop follows after the average gap, so a steady flow stays steady. */
-	if (v->loop && !v->fast && count > 0 && !r->session.stopped)
-		pace(r, session_now_ns(),
-		     count > 1 ? (last_ns - r->first_ns) / (int64_t)(count - 1) : NS_PER_SEC);
-	return rc;
+	if (v->loop && count > 0) {
+		const int64_t gap_ns =
+			count > 1 ? (last_ns - first_ns) / (int64_t)(count - 1) : NS_PER_SEC;
+
+		pace_start(&r->pace, 0);
+		pace_wait(&r->pace, gap_ns, gap_ns);
+	}
+	return succession_retire(&r->succession);
 }
 
 /* Also finds a loss that an earlier wait has consumed, or that a loop never waited for. */
 static int check_losses(const struct replay *r, int rc)
 {
-	for (const struct track *t = r->recording.tracks; t; t = t->next)
-		if (t->user && losses_check_writer(writer_of(t)) != EXIT_DONE && rc == EXIT_DONE)
+	for (const struct track *t = r->recording.tracks; t; t = t->next) {
+		const struct player *p = t->user ? &((const struct output *)t->user)->player : NULL;
+
+		if (p && p->writer &&
+		    (losses_check_writer(p->writer) != EXIT_DONE || p->has_losses) &&
+		    rc == EXIT_DONE)
 			rc = EXIT_FAILED;
+	}
 	return rc;
 }
 
@@ -478,10 +511,13 @@ static int play(struct replay *r)
 	if (rc != EXIT_DONE)
 		return rc;
 	session_report(&r->session, &r->values.session);
+	if (keyboard_open())
+		note("the space bar pauses");
 	rc = await_readers(r);
 	while (rc == EXIT_DONE && !session_stopped(&r->session)) {
 		uint64_t before;
 
+		succession_end_all(&r->succession);
 		rc = publish_preroll(r);
 		before = r->published;
 		if (rc == EXIT_DONE)
@@ -489,10 +525,11 @@ static int play(struct replay *r)
 		if (!r->values.loop || r->published == before)
 			break;
 	}
+	keyboard_close();
 	if (rc == EXIT_DONE && r->session.stopped)
 		rc = r->values.loop ? EXIT_DONE : EXIT_TIMED_OUT;
 	else if (rc == EXIT_DONE)
-		rc = await_acknowledgements(r);
+		rc = succession_await_delivery(&r->succession);
 	fprintf(stderr, "published %" PRIu64 " sample%s\n", r->published,
 		r->published == 1 ? "" : "s");
 	rc = check_losses(r, rc);
@@ -528,7 +565,7 @@ static int read_words(struct replay *r)
 
 static int open_and_play(struct replay *r)
 {
-	int rc = selection_check(&r->values.selection, &r->recording);
+	int rc = selection_apply(&r->values.selection, &r->recording);
 
 	if (rc == EXIT_DONE)
 		rc = check_renames(r);
@@ -542,6 +579,8 @@ static int open_and_play(struct replay *r)
 	rc = session_open(&r->session, &r->values.session, "apus replay");
 	if (rc != EXIT_DONE)
 		return rc;
+	r->pace = (struct pace){&r->session, r->values.fast ? 0 : r->rate_billionths};
+	r->succession = (struct succession){&r->session, r->values.timeout_ns};
 	rc = play(r);
 	session_close(&r->session);
 	return rc;
@@ -581,6 +620,7 @@ static int run(const struct command *command, int argc, char **argv)
 		}
 		free(o);
 	}
+	succession_fini(&r.succession);
 	preroll_fini(&r.preroll);
 	sim_clock_fini(&r.clock);
 	recording_close(&r.recording);
@@ -595,6 +635,7 @@ const struct command cmd_replay = {
 	"FILE is an MCAP file with CDR messages, a folder of such files, or a ROS 2 bag or one of its\n"
 	"files. Several files are merged in order of time. Of a truncated or damaged file, everything\n"
 	"intact is played, with a warning; the exit code is 3 if damage has cost messages.\n"
+	"On a terminal, the space bar pauses and resumes, and s or the right arrow steps by one sample.\n"
 	"A replay of ROS topics obeys ROS_DOMAIN_ID and ROS's other variables.\n\n" ENDPOINT_QOS_HELP,
 	options,
 	sizeof(options) / sizeof(options[0]),

@@ -4,13 +4,14 @@
 
 #include <search.h>
 
+#include <apus/group.h>
 #include <apus/log.h>
 #include <apus/user_data.h>
 
 #include "toolkit/common/display.h"
 #include "toolkit/common/terminal.h"
 #include "toolkit/json/base64.h"
-#include "tools/record/layout.h"
+#include "toolkit/recording/layout.h"
 #include "toolkit/common/ros.h"
 
 /* The most samples that a durable history keeps where the recording cannot say what is needed. */
@@ -38,7 +39,7 @@ static void choose_history(struct apus_qos *qos, const struct track *t,
 	bool one_instance = t->publication.keyed && !t->type; /* all instances look alike */
 
 	if (qos->durability == APUS_VOLATILE) {
-		if (qos->reliability == APUS_RELIABLE && (o->unpaced || one_instance))
+		if (qos->reliability == APUS_RELIABLE && (o->is_sped_up || one_instance))
 			qos->history = APUS_KEEP_ALL;
 		return;
 	}
@@ -76,12 +77,27 @@ static const struct apus_type *type_for(struct player *p)
 	return &p->unannounced;
 }
 
-static int create_writer(struct player *p, struct apus_participant *participant,
-			 struct apus_writer_options o)
+/* All ordered writers share a publisher, so their order also holds across a restart of the recorded one. */
+static int join_publisher(const struct player *p, struct apus_publisher **publisher_out)
+{
+	const struct apus_group_options group = {APUS_SCOPE_GROUP, p->qos.coherent_access, true};
+	struct apus_publisher **shared = &p->options.publishers[p->qos.coherent_access];
+	int rc = 0;
+
+	if (p->qos.access_scope != APUS_SCOPE_GROUP || !p->qos.ordered_access)
+		return 0;
+	if (!*shared)
+		rc = apus_publisher_create(p->options.participant, &group, shared);
+	*publisher_out = *shared;
+	return rc;
+}
+
+static int create_writer(struct player *p, struct apus_writer_options o)
 {
 	static uint8_t decoded[POLICY_DATA_COUNT][APUS_ENDPOINT_DATA_BYTES_MAX + 2];
 	struct apus_bytes policies[POLICY_DATA_COUNT] = {{0}};
 	char ros_data[ROS_USER_DATA_BYTES];
+	const int rc = join_publisher(p, &o.publisher);
 
 	if (p->track->is_ros)
 		policies[0] = ros_user_data(p->track->ros_hash, ros_data);
@@ -99,22 +115,25 @@ static int create_writer(struct player *p, struct apus_participant *participant,
 				 LAYOUT_POLICY_DATA(i), shown(p->track->name));
 	}
 	o.data = &(struct apus_endpoint_data){policies[0], policies[1], policies[2]};
-	return apus_writer_new(participant, &o, &p->writer);
+	return rc ? rc : apus_writer_new(p->options.participant, &o, &p->writer);
 }
 
-int player_init(struct player *p, struct apus_participant *participant, const struct track *t,
-		const struct player_options *o)
+static int open_writer(struct player *p)
 {
 	static struct qos_words words;
+	const struct player_options *o = &p->options;
+	const struct track *t = p->track;
 	struct qos_error error;
 	int rc;
 
-	*p = (struct player){.track = t};
 	qos_words_init(&words, true);
 	words.qos = t->publication.qos;
 	words.qos.partition_count = 0;
-	if (qos_words_parse_for(&words, apus_participant_profiles(participant), NULL, o->qos_words,
-				true, &error) != 0)
+	/* A reliable writer matches best-effort readers too. */
+	if (o->is_sped_up)
+		words.qos.reliability = APUS_RELIABLE;
+	if (qos_words_parse_for(&words, apus_participant_profiles(o->participant), NULL,
+				o->qos_words, true, &error) != 0)
 		return complain("--qos does not fit topic %s: %s", shown(t->name), error.reason);
 	if (words.qos.partition_count == 0) {
 		words.qos.partitions = t->publication.qos.partitions;
@@ -123,27 +142,52 @@ int player_init(struct player *p, struct apus_participant *participant, const st
 	if (!words.history_given && !words.qos.max_samples)
 		choose_history(&words.qos, t, o);
 	declare_sample_size(&words.qos, o->max_sample_bytes);
+	/* Samples would expire while they wait for a reader, or before they are sent. */
+	p->lifespan_ns = words.qos.lifespan_ns;
+	if ((o->is_sped_up || o->keeps_times) && p->lifespan_ns == t->publication.qos.lifespan_ns)
+		words.qos.lifespan_ns = APUS_INFINITE_NS;
 	p->qos = words.qos;
 	p->qos.partition_count = 0;
-	if (o->unpaced && !words.history_given && p->qos.reliability == APUS_RELIABLE &&
+	if (o->is_sped_up && !words.history_given && p->qos.reliability == APUS_RELIABLE &&
 	    p->qos.history == APUS_KEEP_LAST) {
 		p->unacked = calloc(t->publication.keyed ? KEY_BUCKETS : 1, sizeof(*p->unacked));
 		if (!p->unacked)
 			return complain_failed("no memory");
 	}
-	rc = create_writer(p, participant,
-			   (struct apus_writer_options){sizeof(struct apus_writer_options),
-							o->topic, type_for(p),
-							t->publication.type_name, &words.qos});
+	rc = create_writer(p, (struct apus_writer_options){sizeof(struct apus_writer_options),
+							   o->topic, type_for(p),
+							   t->publication.type_name, &words.qos});
 	return rc == 0 ? EXIT_DONE
 		       : complain_failed("cannot publish topic %s: %s", shown(t->name),
 					 shown(apus_last_error(rc)));
 }
 
-void player_fini(struct player *p)
+int player_init(struct player *p, const struct track *t, const struct player_options *o)
+{
+	*p = (struct player){t, *o};
+	p->options.topic = strdup(o->topic);
+	return p->options.topic ? open_writer(p) : complain_failed("no memory");
+}
+
+static void forget_instances(struct player *p)
 {
 	tdestroy(p->keys, free);
 	free(p->unacked);
+	p->keys = p->unacked = NULL;
+}
+
+int player_renew(struct player *p)
+{
+	apus_writer_destroy(p->writer);
+	p->writer = NULL;
+	forget_instances(p);
+	return open_writer(p);
+}
+
+void player_fini(struct player *p)
+{
+	forget_instances(p);
+	free((char *)p->options.topic);
 }
 
 /* ---- changes ---- */
@@ -184,17 +228,6 @@ static int write_by_hash(struct player *p, struct apus_raw_sample change)
 	return apus_write_raw(p->writer, &change);
 }
 
-/* The weakest strength hands the instances over to the other writers, as the recorded writer's
- * end did. Unlike deleting the writer, it keeps the matches for the next loop. */
-static int set_withdrawn(struct player *p, bool withdrawn)
-{
-	if (p->withdrawn == withdrawn || p->qos.ownership != APUS_EXCLUSIVE)
-		return 0;
-	apus_writer_wait_acked(p->writer, p->qos.max_blocking_ns);
-	p->withdrawn = withdrawn;
-	return apus_writer_set_strength(p->writer, withdrawn ? INT32_MIN : p->qos.strength);
-}
-
 /* A durable history keeps its depth for late joiners, and so cannot hold a fast replay back as
  * KEEP_ALL does. Returns false while a change could replace one that is not acknowledged. */
 static bool await_room(struct player *p, const struct apus_raw_sample *s)
@@ -220,11 +253,8 @@ static bool await_room(struct player *p, const struct apus_raw_sample *s)
 int player_write(struct player *p, const struct apus_raw_sample *s)
 {
 	const struct track *t = p->track;
-	int rc = set_withdrawn(p, s->kind == KIND_WRITER_ENDED);
 	struct apus_raw_key_forms key;
 
-	if (rc != 0 || s->kind == KIND_WRITER_ENDED)
-		return rc;
 	if (p->unacked && !await_room(p, s))
 		return APUS_ETIMEDOUT;
 	if (t->type && t->publication.keyed && !s->payload)

@@ -70,7 +70,7 @@ int preroll_add(struct preroll *p, const struct player *player, const struct apu
 	struct preroll_change *c;
 
 	if (qos->durability == APUS_VOLATILE ||
-	    (s->kind == APUS_ALIVE && age_ns >= qos->lifespan_ns))
+	    (s->kind == APUS_ALIVE && age_ns >= player->lifespan_ns))
 		return EXIT_DONE;
 	instance = instance_of(p, player->track, s);
 	c = instance && p->bytes < BYTES_MAX ? malloc(bytes_for(s)) : NULL;

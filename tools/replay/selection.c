@@ -1,17 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which changes of a recording a command takes; see recording.h. */
-#include "tools/replay/recording.h"
+/* Which changes of a recording a command takes; see selection.h. */
+#include "tools/replay/selection.h"
 
 #include "toolkit/common/endpoint.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/terminal.h"
+#include "toolkit/common/topics.h"
 #include "toolkit/common/words.h"
 
-bool selection_has(const struct selection *s, const struct track *t)
+static int select_topics(const struct selection *s, struct recording *r)
 {
-	return topic_selected(s->topics.items, s->topics.count, t->name) &&
-	       !(s->excluded.count &&
-		 topic_selected(s->excluded.items, s->excluded.count, t->name));
+	struct topics topics;
+	int rc = topics_init(&topics, s->topics.items, s->topics.count, &s->excluded);
+
+	for (struct track *t = r->tracks; t; t = t->next)
+		t->is_selected = topics_select(&topics, t->name, t->publication.topic);
+	if (!topics_check(&topics, "", "no such topic is recorded (`apus info` lists them)"))
+		rc = EXIT_USAGE;
+	topics_fini(&topics);
+	return rc;
 }
 
 static int check_filter(const struct selection *s, const struct track *t)
@@ -31,24 +38,16 @@ static int check_filter(const struct selection *s, const struct track *t)
 	return endpoint_complain_filter(s->filter, &error);
 }
 
-int selection_check(const struct selection *s, const struct recording *r)
+int selection_apply(const struct selection *s, struct recording *r)
 {
 	int rc = check_filter_syntax(s->filter, &s->parameters);
 
 	if (s->end_ns < s->start_ns)
 		return complain("--end lies before --start");
-	for (uint32_t i = 0; i < s->topics.count; i++) {
-		const struct track *t = r->tracks;
-
-		while (t && !topic_selected(&s->topics.items[i], 1, t->name))
-			t = t->next;
-		if (!t)
-			return complain(
-				"--topic %s: no such topic is recorded; `apus info` lists them",
-				s->topics.items[i]);
-	}
+	if (rc == EXIT_DONE)
+		rc = select_topics(s, r);
 	for (const struct track *t = r->tracks; t && s->filter && rc == EXIT_DONE; t = t->next)
-		if (selection_has(s, t))
+		if (t->is_selected)
 			rc = check_filter(s, t);
 	return rc;
 }

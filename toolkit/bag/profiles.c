@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The QoS profiles of a bag; see profiles.h. */
-#include "tools/bag/profiles.h"
+#include "toolkit/bag/profiles.h"
 
 #include <inttypes.h>
 #include <strings.h>

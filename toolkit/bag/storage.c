@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One file of a recording, in any format; see storage.h. */
-#include "tools/bag/storage.h"
+#include "toolkit/bag/storage.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tools/bag/db3.h"
-#include "tools/bag/unpack.h"
+#include "toolkit/bag/db3.h"
+#include "toolkit/bag/unpack.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/terminal.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The topic /clock, from which ROS nodes with use_sim_time take the time of a replay. */
-#ifndef APUS_TOOLS_BAG_CLOCK_H
-#define APUS_TOOLS_BAG_CLOCK_H
+#ifndef APUS_TOOLS_REPLAY_CLOCK_H
+#define APUS_TOOLS_REPLAY_CLOCK_H
 
 #include <apus/ros.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the files of a bag; see folder.h. */
-#include "tools/bag/folder.h"
+#include "toolkit/bag/folder.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,7 +12,7 @@
 
 #include <apus/ros_types.h>
 
-#include "tools/bag/profiles.h"
+#include "toolkit/bag/profiles.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/terminal.h"
 

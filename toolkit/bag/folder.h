@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What one path of a command line names: a file, a folder of files, or a bag of rosbag2. */
-#ifndef APUS_TOOLS_BAG_FOLDER_H
-#define APUS_TOOLS_BAG_FOLDER_H
+#ifndef APUS_TOOLKIT_BAG_FOLDER_H
+#define APUS_TOOLKIT_BAG_FOLDER_H
 
 #include <apus/qos.h>
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rosbag2's `offered_qos_profiles`: a YAML list with the QoS of each publisher of a topic. */
-#ifndef APUS_TOOLS_BAG_PROFILES_H
-#define APUS_TOOLS_BAG_PROFILES_H
+#ifndef APUS_TOOLKIT_BAG_PROFILES_H
+#define APUS_TOOLKIT_BAG_PROFILES_H
 
 #include <apus/qos.h>
 
-#include "tools/bag/document.h"
+#include "toolkit/bag/document.h"
 
 #define PROFILES_KEY  "offered_qos_profiles"
 #define PROFILE_BYTES 512

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rosbag2's two modes of zstd compression: of whole files, and of single messages. */
-#ifndef APUS_TOOLS_BAG_UNPACK_H
-#define APUS_TOOLS_BAG_UNPACK_H
+#ifndef APUS_TOOLKIT_BAG_UNPACK_H
+#define APUS_TOOLKIT_BAG_UNPACK_H
 
 #include "toolkit/mcap/codec.h"
 

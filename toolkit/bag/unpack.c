@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decompresses the files and messages of a bag; see unpack.h. */
-#include "tools/bag/unpack.h"
+#include "toolkit/bag/unpack.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,23 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a channel of a recording means in DDS: its names, QoS and type. */
-#ifndef APUS_TOOLS_REPLAY_TRACK_H
-#define APUS_TOOLS_REPLAY_TRACK_H
+#ifndef APUS_TOOLKIT_RECORDING_TRACK_H
+#define APUS_TOOLKIT_RECORDING_TRACK_H
 
 #include <apus/ros_types.h>
 
-#include "tools/bag/folder.h"
+#include "toolkit/bag/folder.h"
 #include "toolkit/mcap/reader.h"
 #include "toolkit/capture/catalog.h"
 #include "toolkit/capture/publication.h"
 
-/** The messages of one writer, or of one channel of another tool, in all files. */
+/** The messages of one writer or stream, or of one channel of another tool, in all files. */
 struct track {
 	struct track *next;
 	struct publication publication;
 	struct policy_data data;
-	char *name;                          /**< the topic as the file names it */
-	char *writer;                        /**< the GUID as text; "" if the file does not say */
-	char *encoding;                      /**< of the messages; DDS carries only "cdr" */
+	char *name;     /**< the topic as the file names it */
+	char *writer;   /**< the GUID as text; "" if the file does not say */
+	char *stream;   /**< likewise, of the redundant stream whose numbers the samples have */
+	char *idl;      /**< a self-contained `omgidl` schema that has given no type, or NULL */
+	char *encoding; /**< of the messages; DDS carries only "cdr" */
 	char *schema_name, *schema_encoding; /**< "" without a schema */
 	const struct apus_type *type;        /**< NULL: unknown */
 	bool builtin_type;                   /**< the writer itself did not announce this type */
@@ -27,12 +29,14 @@ struct track {
 	char ros_hash[APUS_ROS_HASH_BYTES]; /**< as recorded; "" if unknown */
 	uint32_t digest; /**< of what tells tracks apart, to find one among thousands */
 	uint64_t sample_count, event_count; /**< as the index or the scan says */
+	uint64_t end_count;
+	bool is_selected; /**< for the caller, like the next */
 	void *user;
 };
 
 /** Where a channel comes from. */
 struct track_origin {
-	struct catalog *catalog;
+	struct catalog *catalog; /**< NULL: the type is not wanted */
 	const struct folder *folder;
 	const char *profile; /**< of the file */
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Publishes /clock; see clock.h. */
-#include "tools/bag/clock.h"
+#include "tools/replay/clock.h"
 
 #include "toolkit/common/terminal.h"
 

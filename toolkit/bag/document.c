@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Bounded reading of untrusted YAML; see document.h. */
-#include "tools/bag/document.h"
+#include "toolkit/bag/document.h"
 
 /* libyaml's time is quadratic in depth and in anchors, and an alias multiplies the reader's work. */
 #define DEPTH_MAX      32

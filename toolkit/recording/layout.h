@@ -4,16 +4,19 @@
  *
  * Each writer has a channel whose messages are its payloads, untouched, so that any MCAP tool can
  * decode them. Disposes and unregisters are no samples of the topic's type. They go to a second
- * channel, as messages of the type InstanceEvent.
+ * channel, as messages of the type InstanceEvent. The end of a writer is a copy of its channel with the key
+ * LAYOUT_ENDED and without messages, so that a bag of ROS gets no topic of a foreign type.
  */
-#ifndef APUS_TOOLS_RECORD_LAYOUT_H
-#define APUS_TOOLS_RECORD_LAYOUT_H
+#ifndef APUS_TOOLKIT_RECORDING_LAYOUT_H
+#define APUS_TOOLKIT_RECORDING_LAYOUT_H
 
 /* Keys of a channel's metadata. */
 #define LAYOUT_TOPIC            "dds.topic"
 #define LAYOUT_TYPE             "dds.type"
 #define LAYOUT_KEYED            "dds.keyed"
 #define LAYOUT_WRITER           "dds.writer"
+#define LAYOUT_STREAM           "dds.stream"
+#define LAYOUT_ENDED            "dds.ended"
 #define LAYOUT_QOS              "dds.qos"
 #define LAYOUT_PARTITION        "dds.partition.%u"
 #define LAYOUT_SEQUENCE_HIGH    "dds.sequence_high"
@@ -25,16 +28,16 @@
 
 #define LAYOUT_EVENTS_SUFFIX "/_instance_events"
 #define LAYOUT_EVENT_TYPE    "apus::InstanceEvent"
-#define LAYOUT_EVENT_IDL                                                               \
-	"module apus {\n"                                                              \
-	"  @final struct InstanceEvent {\n"                                            \
-	"    octet kind; // 1 dispose, 2 unregister, 3 both, 4 the writer has ended\n" \
-	"    boolean key_only;\n"                                                      \
-	"    boolean has_key_hash;\n"                                                  \
-	"    octet reserved;\n"                                                        \
-	"    octet key_hash[16];\n"                                                    \
-	"    sequence<octet> payload;\n"                                               \
-	"  };\n"                                                                       \
+#define LAYOUT_EVENT_IDL                                       \
+	"module apus {\n"                                      \
+	"  @final struct InstanceEvent {\n"                    \
+	"    octet kind; // 1 dispose, 2 unregister, 3 both\n" \
+	"    boolean key_only;\n"                              \
+	"    boolean has_key_hash;\n"                          \
+	"    octet reserved;\n"                                \
+	"    octet key_hash[16];\n"                            \
+	"    sequence<octet> payload;\n"                       \
+	"  };\n"                                               \
 	"};\n"
 
 /** Offsets in an InstanceEvent, which is little-endian XCDR1 with its encapsulation header. */
@@ -47,7 +50,7 @@ enum {
 	EVENT_PAYLOAD = 28,
 };
 
-/** A kind beside enum apus_change. It is kept for exclusive ownership, where it is a failover. */
+/** A kind beside enum apus_change. Up to release 0.7, files have it as an InstanceEvent, for exclusive writers. */
 #define KIND_WRITER_ENDED 4
 
 #endif

@@ -3,8 +3,8 @@
  * One file of a recording: MCAP or SQLite, plain or compressed with zstd. The first bytes of the
  * file decide, so a file needs neither its metadata.yaml nor a certain name.
  */
-#ifndef APUS_TOOLS_BAG_STORAGE_H
-#define APUS_TOOLS_BAG_STORAGE_H
+#ifndef APUS_TOOLKIT_BAG_STORAGE_H
+#define APUS_TOOLKIT_BAG_STORAGE_H
 
 #include "toolkit/mcap/reader.h"
 

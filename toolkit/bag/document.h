@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Bounded reading of untrusted YAML, by libyaml. Every call accepts a NULL node. */
-#ifndef APUS_TOOLS_BAG_DOCUMENT_H
-#define APUS_TOOLS_BAG_DOCUMENT_H
+#ifndef APUS_TOOLKIT_BAG_DOCUMENT_H
+#define APUS_TOOLKIT_BAG_DOCUMENT_H
 
 #include <stdbool.h>
 #include <yaml.h>

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Merges the files of a recording; see recording.h. */
-#include "tools/replay/recording.h"
+#include "toolkit/recording/recording.h"
 
 #include <errno.h>
 #include <sys/stat.h>
 
-#include "tools/bag/storage.h"
-#include "tools/bag/unpack.h"
+#include "toolkit/bag/storage.h"
+#include "toolkit/bag/unpack.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/terminal.h"
-#include "tools/record/layout.h"
+#include "toolkit/recording/layout.h"
 
 /* A file that is damaged throughout would otherwise fill the terminal. */
 #define PROBLEMS_SHOWN 20
@@ -18,9 +18,15 @@
 
 /* What a channel of an open part means. */
 struct recording_channel {
-	struct track *track; /* NULL: its messages are skipped */
+	struct track *track;        /* NULL: its messages are skipped */
+	struct copies_share *share; /* NULL: the file does not name the writer */
 	bool has_events;
 	int64_t sequence_base;
+};
+
+struct recording_end {
+	uint64_t time_ns;
+	struct track *track;
 };
 
 static void report(void *user, const char *problem)
@@ -63,7 +69,35 @@ static bool map_channel(struct recording_part *part, const struct mcap_channel *
 	meaning->sequence_base = high ? (int64_t)(strtoul(high, NULL, 10) & INT32_MAX) << 32 : 0;
 	if (meaning->track && meaning->track->bad_qos)
 		report(part, "a channel's QoS cannot be read; the default QoS is used");
-	return meaning->track != NULL;
+	if (!meaning->track || !*meaning->track->writer)
+		return meaning->track != NULL;
+	meaning->share = copies_share_of(
+		&r->copies,
+		*meaning->track->stream ? meaning->track->stream : meaning->track->writer, part);
+	return meaning->share != NULL;
+}
+
+static bool count_channel(struct recording *r, const struct mcap_channel *c,
+			  const struct recording_channel *meaning)
+{
+	const char *ended = mcap_channel_value(c, LAYOUT_ENDED);
+	struct track *t = meaning->track;
+
+	*(meaning->has_events ? &t->event_count : &t->sample_count) += c->message_count;
+	if (!ended)
+		return true;
+	if (r->end_count == r->end_room) {
+		struct recording_end *more =
+			reallocarray(r->ends, 2 * r->end_room + 1, sizeof(*more));
+
+		if (!more)
+			return false;
+		r->ends = more;
+		r->end_room = 2 * r->end_room + 1;
+	}
+	r->ends[r->end_count++] = (struct recording_end){strtoull(ended, NULL, 10), t};
+	t->end_count++;
+	return true;
 }
 
 static bool map_channels(struct recording_part *part, bool count)
@@ -77,9 +111,8 @@ static bool map_channels(struct recording_part *part, bool count)
 
 		if (c && !map_channel(part, c))
 			return false;
-		if (c && count && meaning->track)
-			*(meaning->has_events ? &meaning->track->event_count
-					      : &meaning->track->sample_count) += c->message_count;
+		if (c && count && meaning->track && !count_channel(part->recording, c, meaning))
+			return false;
 	}
 	return part->channels != NULL;
 }
@@ -110,6 +143,7 @@ static int open_part(struct recording_part *part, bool first_time)
 
 static void put_aside(struct recording_part *part)
 {
+	part->is_active = false;
 	part->recording->incomplete |= storage_contents(part->storage).damaged;
 	if (!part->stays_open)
 		close_part(part);
@@ -171,10 +205,17 @@ static int by_start(const void *left, const void *right)
 	return strverscmp(a->path, b->path);
 }
 
+static int by_time(const void *left, const void *right)
+{
+	const struct recording_end *a = left, *b = right;
+
+	return (a->time_ns > b->time_ns) - (a->time_ns < b->time_ns);
+}
+
 int recording_open(struct recording *r, const char *const *paths, size_t count,
 		   struct catalog *catalog)
 {
-	int rc = catalog_check(catalog);
+	int rc = catalog ? catalog_check(catalog) : EXIT_DONE;
 	size_t file_count = 0;
 
 	*r = (struct recording){.catalog = catalog, .start_ns = UINT64_MAX};
@@ -192,6 +233,8 @@ int recording_open(struct recording *r, const char *const *paths, size_t count,
 	if (r->start_ns > r->end_ns)
 		r->start_ns = r->end_ns;
 	qsort(r->parts, r->part_count, sizeof(struct recording_part *), by_start);
+	if (r->ends)
+		qsort(r->ends, r->end_count, sizeof(*r->ends), by_time);
 	return rc;
 }
 
@@ -209,6 +252,8 @@ void recording_close(struct recording *r)
 	}
 	for (size_t i = 0; i < r->folder_count; i++)
 		folder_close(&r->folders[i]);
+	copies_fini(&r->copies);
+	free(r->ends);
 	free(r->parts);
 	free(r->folders);
 	free(r->unpacked.data);
@@ -231,8 +276,10 @@ void recording_rewind(struct recording *r, int64_t from_ns, int64_t to_ns)
 	for (; r->active; r->active = r->active->next_active)
 		put_aside(r->active);
 	r->current = NULL;
-	r->next_part = 0;
+	r->next_part = r->next_end = 0;
 	r->from_ns = from_ns ? after_start(r, from_ns) : 0; /* an index may misstate the start */
+	if (r->from_ns <= r->to_ns)
+		copies_clear(&r->copies);
 	r->to_ns = after_start(r, to_ns);
 }
 
@@ -264,26 +311,89 @@ static void activate(struct recording *r, struct recording_part *part)
 		return;
 	}
 	part->next_active = NULL;
+	part->is_active = true;
 	*link_to(r, NULL) = part;
 	advance(r, part);
 }
 
-/* The part with the next message, or NULL. At equal times the part that started first wins. */
-static struct recording_part *next_due(struct recording *r)
+static int64_t seq_of_head(const struct recording_part *part)
+{
+	return part->channels[part->head.channel].sequence_base + part->head.sequence;
+}
+
+/* Whether a part may be of another recorder, and its messages from `time_ns` on as old as the head of `first`. */
+static bool is_beside(const struct recording_part *part, uint64_t time_ns,
+		      const struct recording_part *first)
+{
+	return part != first && part->contents.start_ns < first->contents.end_ns &&
+	       first->contents.start_ns < part->contents.end_ns &&
+	       time_ns - first->head.log_time_ns <= COPIES_SKEW_NS;
+}
+
+/* The head of `first` skips numbers of its writer. A recorder whose clock is ahead may yet bring them, so the
+ * writers' own times decide here. Returns the part whose head comes next. */
+static struct recording_part *fill_gap(struct recording_part *first, const struct copies_writer *w)
+{
+	for (const struct copies_share *share = w->shares; share; share = share->next) {
+		struct recording_part *part = share->part;
+		const struct copies_share *its;
+
+		if (!part->is_active || !is_beside(part, part->head.log_time_ns, first))
+			continue;
+		its = part->channels[part->head.channel].share;
+		if (its && its->writer == w
+			    ? seq_of_head(part) < seq_of_head(first)
+			    : part->head.publish_time_ns <= first->head.publish_time_ns)
+			return part;
+	}
+	return first;
+}
+
+/* The writer of a part's head, if other parts have it too and the head skips some of its numbers. */
+static const struct copies_writer *writer_with_gap(const struct recording_part *part)
+{
+	const struct recording_channel *meaning = &part->channels[part->head.channel];
+	const struct copies_writer *w =
+		meaning->share && meaning->track->user ? meaning->share->writer : NULL;
+
+	return w && w->shares->next && seq_of_head(part) - 1 > w->highest_seq ? w : NULL;
+}
+
+/* The part with the next message, or NULL, and the time at which that is due. At equal times the part that started first wins. */
+static struct recording_part *next_due(struct recording *r, uint64_t *time_ns_out)
 {
 	if (r->current)
 		advance(r, r->current);
 	for (;;) {
 		struct recording_part *first = r->active;
+		struct recording_part *next =
+			r->next_part < r->part_count ? r->parts[r->next_part] : NULL;
+		const struct copies_writer *w;
 
 		for (struct recording_part *part = first; part; part = part->next_active)
 			if (part->head.log_time_ns < first->head.log_time_ns)
 				first = part;
-		if (r->next_part == r->part_count ||
-		    (first && first->head.log_time_ns <= r->parts[r->next_part]->contents.start_ns))
-			return r->current = first;
-		activate(r, r->parts[r->next_part++]);
+		w = first ? writer_with_gap(first) : NULL;
+		if (next && (!first || next->contents.start_ns < first->head.log_time_ns ||
+			     (w && is_beside(next, next->contents.start_ns, first)))) {
+			activate(r, r->parts[r->next_part++]);
+			continue;
+		}
+		*time_ns_out = first ? first->head.log_time_ns : r->to_ns;
+		return r->current = w && r->active->next_active ? fill_gap(first, w) : first;
 	}
+}
+
+/* The next end of a wanted track up to a time, or NULL. */
+static const struct recording_end *next_end(struct recording *r, uint64_t time_ns)
+{
+	while (r->next_end < r->end_count && r->ends[r->next_end].time_ns <= time_ns) {
+		const struct recording_end *end = &r->ends[r->next_end++];
+
+		if (end->time_ns >= r->from_ns && end->track->user)
+			return end;
+	}
+	return NULL;
 }
 
 /* ---- changes ---- */
@@ -304,33 +414,50 @@ static bool decode_event(const struct mcap_message *m, struct apus_raw_sample *s
 	return true;
 }
 
+/* Returns false for a head that is damaged or a copy. */
+static bool read_head(struct recording *r, struct recording_part *part, struct apus_raw_sample *s)
+{
+	struct mcap_message *m = &part->head;
+	const struct recording_channel *meaning = &part->channels[m->channel];
+
+	if (is_packed(m->data, m->bytes)) {
+		part->contents.compressions |= 1U << MCAP_ZSTD;
+		if (!unpack_message(&r->codec, &r->unpacked, m)) {
+			report_loss(part,
+				    "a compressed message is damaged or too large; it is skipped");
+			return false;
+		}
+	}
+	s->seq = seq_of_head(part);
+	s->source_time_ns = (int64_t)(m->publish_time_ns & INT64_MAX);
+	s->payload = m->data;
+	s->payload_bytes = (uint32_t)m->bytes;
+	if (!meaning->track || (meaning->has_events && !decode_event(m, s))) {
+		report_loss(part, "an instance event is malformed; it is skipped");
+		return false;
+	}
+	/* Each writer of a stream has its own source times, and the log time stands in for a missing one. */
+	return !meaning->share || s->kind == KIND_WRITER_ENDED ||
+	       !copies_note(meaning->share, s->seq, s->source_time_ns,
+			    !*meaning->track->stream && m->publish_time_ns != m->log_time_ns);
+}
+
 struct track *recording_next(struct recording *r, struct apus_raw_sample *s)
 {
-	for (struct recording_part *part; (part = next_due(r));) {
-		struct mcap_message *m = &part->head;
-		const struct recording_channel *meaning = &part->channels[m->channel];
+	for (;;) {
+		uint64_t time_ns;
+		struct recording_part *part = next_due(r, &time_ns);
+		const struct recording_end *end = next_end(r, time_ns);
+		struct track *t = part ? part->channels[part->head.channel].track : NULL;
 
-		if (meaning->track && !meaning->track->user)
-			continue;
-		if (is_packed(m->data, m->bytes)) {
-			part->contents.compressions |= 1U << MCAP_ZSTD;
-			if (!unpack_message(&r->codec, &r->unpacked, m)) {
-				report_loss(
-					part,
-					"a compressed message is damaged or too large; it is skipped");
-				continue;
-			}
-		}
 		*s = (struct apus_raw_sample){
-			.seq = meaning->sequence_base + m->sequence,
-			.reception_time_ns = (int64_t)(m->log_time_ns & INT64_MAX),
-			.source_time_ns = (int64_t)(m->publish_time_ns & INT64_MAX),
-			.payload = m->data,
-			.payload_bytes = (uint32_t)m->bytes,
-		};
-		if (meaning->track && (!meaning->has_events || decode_event(m, s)))
-			return meaning->track;
-		report_loss(part, "an instance event is malformed; it is skipped");
+			.reception_time_ns = (int64_t)((end ? end->time_ns : time_ns) & INT64_MAX)};
+		if (end) {
+			r->current = NULL; /* its head is still to come */
+			s->kind = KIND_WRITER_ENDED;
+			return end->track;
+		}
+		if (!part || ((!t || t->user) && read_head(r, part, s)))
+			return t;
 	}
-	return NULL;
 }

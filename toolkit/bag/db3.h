@@ -3,8 +3,8 @@
  * Reads rosbag2's SQLite files, of every schema version, in the terms of an MCAP file: a topic is a
  * channel. The file is untrusted, and is never changed. One thread at a time uses a reader.
  */
-#ifndef APUS_TOOLS_BAG_DB3_H
-#define APUS_TOOLS_BAG_DB3_H
+#ifndef APUS_TOOLKIT_BAG_DB3_H
+#define APUS_TOOLKIT_BAG_DB3_H
 
 #include "toolkit/mcap/reader.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tracks of a recording; see track.h. */
-#include "tools/replay/track.h"
+#include "toolkit/recording/track.h"
 
-#include "tools/bag/db3.h"
-#include "tools/bag/profiles.h"
+#include "toolkit/bag/db3.h"
+#include "toolkit/bag/profiles.h"
 #include "toolkit/json/base64.h"
 #include "toolkit/mcap/codec.h"
-#include "tools/record/layout.h"
+#include "toolkit/recording/layout.h"
 #include "toolkit/common/ros.h"
 
 static const char *value_or(const struct mcap_channel *c, const char *key, const char *otherwise)
@@ -81,16 +81,24 @@ static const struct apus_type *ros_type(const struct track_origin *o, const stru
 static void find_type(const struct track_origin *o, const struct mcap_channel *c, struct track *t)
 {
 	const char *keyed = mcap_channel_value(c, LAYOUT_KEYED);
-	const struct apus_type *type = stored_type(o, c);
+	const bool has_idl = strcmp(t->schema_encoding, "omgidl") == 0;
+	const struct apus_type *type = NULL;
 
+	if (o->catalog->prefers_ros && strcmp(t->schema_encoding, "ros2msg") == 0 &&
+	    c->schema->bytes)
+		type = ros_type(o, c, t);
+	if (!type)
+		type = stored_type(o, c);
 	if (!type)
 		type = catalog_from_files(o->catalog, t->publication.type_name);
 	if (!type && keyed && c->schema) {
 		type = apus_type_builtin(t->publication.type_name);
 		t->builtin_type = type != NULL;
 	}
-	if (!type && strcmp(t->schema_encoding, "omgidl") == 0)
+	if (!type && has_idl)
 		type = catalog_from_text(o->catalog, c->schema->data, c->schema->name);
+	if (!type && has_idl && catalog_is_self_contained(c->schema->data))
+		t->idl = strdup(c->schema->data);
 	if (!type) {
 		type = ros_type(o, c, t);
 		t->ros_type = type != NULL;
@@ -106,6 +114,8 @@ void track_free(struct track *t)
 	policy_data_fini(&t->data);
 	free(t->name);
 	free(t->writer);
+	free(t->stream);
+	free(t->idl);
 	free(t->encoding);
 	free(t->schema_name);
 	free(t->schema_encoding);
@@ -140,7 +150,7 @@ static bool has_ros_names(const struct track_origin *o, const struct mcap_channe
 
 static struct track *make_track(const struct track_origin *o, const struct mcap_channel *c)
 {
-	static struct qos_words words;
+	struct qos_words words;
 	char ros_topic[ROS_NAME_BYTES], ros_type[ROS_NAME_BYTES];
 	const char *topic = c->topic, *type_name = c->schema ? c->schema->name : "";
 	struct track *t = calloc(1, sizeof(*t));
@@ -151,6 +161,7 @@ static struct track *make_track(const struct track_origin *o, const struct mcap_
 		t->data.texts[i] = strdup(value_or(c, LAYOUT_POLICY_DATA(i), ""));
 	t->name = strdup(topic);
 	t->writer = strdup(value_or(c, LAYOUT_WRITER, ""));
+	t->stream = strdup(value_or(c, LAYOUT_STREAM, ""));
 	t->encoding = strdup(c->encoding);
 	t->schema_name = strdup(type_name);
 	t->schema_encoding = strdup(c->schema ? c->schema->encoding : "");
@@ -161,15 +172,29 @@ static struct track *make_track(const struct track_origin *o, const struct mcap_
 		type_name = apus_ros_dds_type_name(type_name, ros_type);
 	}
 	read_qos(o, c, t, &words);
-	if (t->name && t->writer && t->encoding && t->schema_name && t->schema_encoding &&
+	if (t->name && t->writer && t->stream && t->encoding && t->schema_name &&
+	    t->schema_encoding &&
 	    publication_init(&t->publication, value_or(c, LAYOUT_TOPIC, topic),
 			     value_or(c, LAYOUT_TYPE, type_name), false, &words.qos)) {
-		find_type(o, c, t);
+		if (o->catalog)
+			find_type(o, c, t);
 		t->digest = digest_of(t);
 		return t;
 	}
 	track_free(t);
 	return NULL;
+}
+
+/* Two recorders may have recorded a stream under different writers. */
+static bool is_same(const struct track *a, const struct track *b)
+{
+	if (*b->stream && strcmp(a->stream, b->stream) == 0)
+		return a->type == b->type && strcmp(a->name, b->name) == 0 &&
+		       publication_same_place(&a->publication, &b->publication);
+	return a->digest == b->digest && strcmp(a->writer, b->writer) == 0 &&
+	       strcmp(a->name, b->name) == 0 && a->type == b->type &&
+	       strcmp(a->encoding, b->encoding) == 0 &&
+	       publication_equal(&a->publication, &b->publication);
 }
 
 struct track *track_of(struct track **list, const struct track_origin *o,
@@ -180,10 +205,7 @@ struct track *track_of(struct track **list, const struct track_origin *o,
 	for (; t && *link; link = &(*link)->next) {
 		struct track *known = *link;
 
-		if (known->digest == t->digest && strcmp(known->writer, t->writer) == 0 &&
-		    strcmp(known->name, t->name) == 0 && known->type == t->type &&
-		    strcmp(known->encoding, t->encoding) == 0 &&
-		    publication_equal(&known->publication, &t->publication)) {
+		if (is_same(known, t)) {
 			track_free(t);
 			return known;
 		}

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads rosbag2's SQLite files; see db3.h. */
-#include "tools/bag/db3.h"
+#include "toolkit/bag/db3.h"
 
 #include <limits.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
 
-#include "tools/bag/profiles.h"
+#include "toolkit/bag/profiles.h"
 
 #define TEXT_BYTES_MAX ((size_t)256 << 20)
 #define BUSY_MS        5000
