@@ -136,8 +136,9 @@ def test_promtool_accepts_the_metrics(rig):
     check = rig.spawn(promtool, "check", "metrics")
     check.child.stdin.write(text.encode())
     check.wait(3)
-    # The names of the counters are part of the compatibility promise, so they lack this suffix.
-    equal({line.partition(" ")[2] for line in check.err.splitlines()}, {'counter metrics should have "_total" suffix'})
+    # A metric has the name of its counter, so it lacks the suffix "_total", and a duration ends with "_ns".
+    findings = {line.partition(" ")[2] for line in check.err.splitlines() if "_ns metric names" not in line}
+    equal(findings, {'counter metrics should have "_total" suffix'})
 
 
 if __name__ == "__main__":
