@@ -13,16 +13,18 @@ static void apply(const struct apus_dp_noted_key *n)
 	struct apus_dp_reader *r = n->state->reader;
 	struct apus_dp_instances *t = instances_of(n);
 	const struct apus_dp_peer *peer = &r->inbox.peers.peers[n->state->slot];
+	const uint32_t bytes =
+		n->key.bytes < APUS_SHORT_KEY_BYTES ? n->key.bytes : APUS_SHORT_KEY_BYTES;
 	uint8_t key[APUS_SHORT_KEY_BYTES] = {0};
 	const uint32_t idx = apus_dp_keytable_search(
-		&t->keys, (struct apus_dp_key){n->key.words, key, n->key.bytes, n->key.hash});
+		&t->keys, (struct apus_dp_key){n->key.words, key, bytes, n->key.hash});
 	struct apus_dp_instance *i;
 
 	if (APUS_LIKELY(idx != APUS_DP_NO_KEY)) {
 		i = &t->items[idx];
 	} else {
 		apus_key_of_words(n->key.words, key);
-		i = apus_dp_instances_insert(t, key, n->key.bytes);
+		i = apus_dp_instances_insert(t, key, bytes);
 	}
 	r->noted_count = 0;
 	if (APUS_UNLIKELY(i->view_new || i->state != APUS_STATE_ALIVE ||
