@@ -114,16 +114,48 @@ static inline bool is_in_pass(const struct apus_dp_pass *pass, const struct apus
 	return pass->serial >= s->net.spooled_from && (!pass->is_sift || s->net.is_sifted);
 }
 
-/* The next state, from `s` on, of a reader that this submessage of c->writer is for. A group's probe
- * is for every reader, or one that has lost its first HEARTBEAT would count as unreached. */
+/* The match of a named reader with c->writer, or NULL. It steps through the writer's readers and the reader's writers
+ * in turn, because either may be thousands. */
+static APUS_NOINLINE struct apus_dp_reader_state *search_named(const struct context *c,
+							       struct apus_eid reader)
+{
+	const struct apus_dp_reader *r = apus_dp_worker_reader(c->worker, reader);
+	struct apus_dp_reader_state *s = c->found;
+
+	for (uint32_t i = 0; r && s && i < r->match_count;
+	     i++, s = next_of(s->chain_next, &c->writer)) {
+		if (s->reader == r)
+			return s;
+		if (apus_guid_equal(&r->matches[i]->guid, &c->writer))
+			return r->matches[i];
+	}
+	return NULL;
+}
+
+/* The first state of c->writer that a submessage for `reader` may concern. */
+static APUS_ALWAYS_INLINE struct apus_dp_reader_state *first_of(const struct context *c,
+								struct apus_eid reader)
+{
+	return !reader.value || !c->found || c->found->reader->eid.value == reader.value
+		       ? c->found
+		       : search_named(c, reader);
+}
+
+/* A group's probe is for every reader, or one that has lost its first HEARTBEAT would count as unreached. */
+static APUS_ALWAYS_INLINE bool is_for(struct apus_dp_reader_state *s, const struct context *c,
+				      struct apus_eid reader)
+{
+	return (reader.value || hears_unnamed(s) || c->submessage->id == APUS_WIRE_PROBE) &&
+	       (APUS_LIKELY(!c->pass) || is_in_pass(c->pass, s)) &&
+	       !(APUS_UNLIKELY(s->net.group_mode) && ignores(c, s));
+}
+
+/* A further state, from `s` on, that this submessage of c->writer is for. */
 static APUS_ALWAYS_INLINE struct apus_dp_reader_state *
 next_for(struct apus_dp_reader_state *s, const struct context *c, struct apus_eid reader)
 {
-	for (; (s = next_of(s, &c->writer)); s = s->chain_next)
-		if ((reader.value ? s->reader->eid.value == reader.value
-				  : hears_unnamed(s) || c->submessage->id == APUS_WIRE_PROBE) &&
-		    (APUS_LIKELY(!c->pass) || is_in_pass(c->pass, s)) &&
-		    !(APUS_UNLIKELY(s->net.group_mode) && ignores(c, s)))
+	for (; !reader.value && (s = next_of(s, &c->writer)); s = s->chain_next)
+		if (is_for(s, c, reader))
 			return s;
 	return NULL;
 }
@@ -146,7 +178,9 @@ static inline struct apus_dp_reader_state *first_for(struct context *c, struct a
 
 	if (c->writer_eid.value != writer.value || writer.value == 0)
 		find_writer(c, writer);
-	s = next_for(c->found, c, reader);
+	s = first_of(c, reader);
+	if (s && !is_for(s, c, reader))
+		s = next_for(s->chain_next, c, reader);
 	if (s)
 		note_evidence(c, false);
 	else
@@ -485,14 +519,12 @@ struct stages {
 	struct apus_dp_lookup lookups[2 * APUS_WIRE_RUN_MAX];
 };
 
-static APUS_ALWAYS_INLINE bool has_use_for_keys(const struct apus_dp_reader_state *s,
-						const struct apus_wire_run *run)
+static APUS_ALWAYS_INLINE bool has_use_for_keys(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_reader *r = s->reader;
 
-	return (!run->head.reader.value || run->head.reader.value == r->eid.value) && r->key_plan &&
-	       (r->inbox.peers.peers[s->slot].steps & (APUS_DP_STEP_KEY | APUS_DP_STEP_CONVERT)) ==
-		       APUS_DP_STEP_KEY;
+	return r->key_plan && (r->inbox.peers.peers[s->slot].steps &
+			       (APUS_DP_STEP_KEY | APUS_DP_STEP_CONVERT)) == APUS_DP_STEP_KEY;
 }
 
 /* Finds all matches and keys, and then all instances. It changes no reader. */
@@ -508,9 +540,10 @@ static APUS_ALWAYS_INLINE void stage(struct context *c, const struct apus_wire_p
 
 		find_writer(c, run->head.writer);
 		out->found[i] = c->found;
-		for (struct apus_dp_reader_state *s = c->found; s && part->run_count > 1;
-		     s = next_of(s->chain_next, &c->writer))
-			if (has_use_for_keys(s, run) && item < items_end &&
+		for (struct apus_dp_reader_state *s = first_of(c, run->head.reader);
+		     s && part->run_count > 1;
+		     s = run->head.reader.value ? NULL : next_of(s->chain_next, &c->writer))
+			if (has_use_for_keys(s) && item < items_end &&
 			    run->count <= out->lookups + APUS_ARRAY_LENGTH(out->lookups) - next &&
 			    apus_dp_lookup_short_keys(s->reader, run->samples, run->count, next)) {
 				*item++ = (struct staged){run, s, next};
