@@ -39,15 +39,6 @@ static bool was_store(const struct apus_dp_writer *w, uint32_t idx)
 	return false;
 }
 
-void apus_dp_writer_set_local(struct apus_dp_writer_state *s, struct apus_dp_reader *reader)
-{
-	if (s->host.local)
-		s->host.local->local_writer_count--;
-	s->host.local = reader;
-	if (reader)
-		reader->local_writer_count++;
-}
-
 static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 {
 	struct apus_dp_writer_state *s = &w->readers.states[idx];

@@ -193,6 +193,15 @@ void apus_dp_writer_abandon_backlog(struct apus_dp_writer *w, struct apus_dp_wri
 		count_lost(w, s, slot);
 }
 
+void apus_dp_writer_set_local(struct apus_dp_writer_state *s, struct apus_dp_reader *reader)
+{
+	if (s->host.local)
+		s->host.local->local_writer_count--;
+	s->host.local = reader;
+	if (reader)
+		reader->local_writer_count++;
+}
+
 /* --- calls of local readers ------------------------------------------------------------------ */
 
 /* Nothing is derived here. A reader may apply its snapshot before the writer does, whose index is then
