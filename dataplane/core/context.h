@@ -240,6 +240,8 @@ struct apus_dp_worker {
 	struct apus_dp_bells bells;
 	struct apus_dp_alarms alarms;
 	struct apus_dp_target listeners; /* watches of the listeners this worker calls */
+	_Atomic int64_t
+		listened_ns; /* when its thread last went to call them; for worker/backstop.c */
 	bool listen_missed; /* it could not call them, and will be woken when it can; its thread's */
 
 	/* What a call decodes on the way, e.g. apus_write_cdr() to check it. The turn's. */

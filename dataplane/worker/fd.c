@@ -80,6 +80,7 @@ void apus_dp_worker_clear_timer(struct apus_dp_worker *worker)
 void apus_dp_worker_fd_lower(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	apus_biased_lock_drop_bias(&worker->turn.lock); /* the application sleeps next */
+	apus_dp_jitter_rest(&worker->counters.jitter);
 	apus_dp_target_lower(&worker->listeners);
 	if (worker->bells_fd >= 0)
 		apus_shm_bells_silence(worker->bells_fd);

@@ -100,6 +100,8 @@ static void begin_driving(struct apus_dp_sleeper *s, struct pollfd fds[APUS_DP_S
 
 	s->drives = true;
 	apus_dp_worker_note(w, APUS_DP_ON_WAIT, now);
+	if (w->poller.owner == apus_thread_id())
+		apus_dp_jitter_rest(&w->counters.jitter);
 	fds[0].fd = w->bells_fd;
 	if (w->bells_fd >= 0)
 		apus_shm_bells_silence(w->bells_fd);

@@ -102,10 +102,10 @@ static void receive(enum way way, struct apus_waitset *waitset)
 static void move(enum way way, struct apus_waitset *waitset, struct apus_condition *condition)
 {
 	static const int delays_us[] = {0, 0, 0, 20, 300, 1500};
-	/* These ways need no worker thread. */
-	const bool is_held =
-		!is_driven && draw(2) &&
-		(way == BY_WAIT || way == BY_WAITSET || (way == BY_POLLS && p.route == ROUTE_SHM));
+	/* Listeners run one after another. */
+	const bool is_held = !is_driven && way != BY_LISTENER && draw(2);
+	/* A wait needs no help from the control thread, which its lock keeps away. */
+	const bool is_alone = is_held && (way == BY_WAIT || way == BY_WAITSET);
 	const struct apus_listener listener = {.on = APUS_LISTEN_WORKER,
 					       .on_data_available = on_data};
 
@@ -117,11 +117,15 @@ static void move(enum way way, struct apus_waitset *waitset, struct apus_conditi
 		assert_int_equal(apus_write(side_writer, &(struct tick){0}), 0);
 		sem_wait(&has_entered);
 	}
+	if (is_alone)
+		pthread_mutex_lock(&p.r->lock);
 	for (uint32_t left = 1 + draw(12); left > 0; left--) {
 		delay_us = delays_us[draw(APUS_ARRAY_LENGTH(delays_us))];
 		sem_post(&requested);
 		receive(way, waitset);
 	}
+	if (is_alone)
+		pthread_mutex_unlock(&p.r->lock);
 	if (is_held)
 		sem_post(&may_leave);
 	if (way == BY_WAITSET)
