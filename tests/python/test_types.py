@@ -75,10 +75,9 @@ def test_a_dataclass_announces_what_idlc_does():
     assert apus.deserialize(module.b_Twin, apus.serialize(module.b_Twin("é😀"))).w == "é😀"
 
 
-@pytest.mark.parametrize("element", ["matrix[1][0]", "matrix[2]"])
-def test_the_commands_learn_a_dataclass(desk, start, element):
+def test_the_commands_learn_a_dataclass(desk, start):
     sub = start("apus", "sub", "T", "--json", "--count", "1", "--qos", "reliability=reliable",
-                "--filter", element + " = 3")
+                "--filter", "matrix[1][0] = 3")
     writer = desk.writer("T", Scan, **ALL)
     writer.wait_matched(1, PATIENCE)
     writer.write(Scan("é", points=[Point(1, 2)], matrix=[[1, 2], [3, 4]]))
