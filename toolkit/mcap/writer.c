@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -119,6 +120,7 @@ static int reserve(struct mcap_writer *w, uint64_t bytes)
 			  w->overflow_bytes + w->index.bytes + ENDING_BYTES +
 			  (uint64_t)(w->channel_count + w->active_count) * MAP_ENTRY_BYTES;
 	const uint64_t ends[] = {needed + RESERVE_STEP_BYTES, needed};
+	struct rlimit limit;
 
 	for (size_t i = 0; i < 2 && needed > w->reserved; i++) {
 		if (fallocate(w->fd, FALLOC_FL_KEEP_SIZE, (off_t)w->reserved,
@@ -127,7 +129,13 @@ static int reserve(struct mcap_writer *w, uint64_t bytes)
 		else if (errno != ENOSPC && errno != EDQUOT && errno != EFBIG && errno != EINTR)
 			w->reserved = UINT64_MAX; /* this file system cannot reserve */
 	}
-	return needed > w->reserved && errno != EINTR ? -errno : 0;
+	if (needed > w->reserved && errno != EINTR)
+		return -errno;
+	/* A reservation ignores the process's limit on the size of a file. */
+	return w->reserved != UINT64_MAX && getrlimit(RLIMIT_FSIZE, &limit) == 0 &&
+			       w->offset + bytes + ENDING_BYTES > limit.rlim_cur
+		       ? -EFBIG
+		       : 0;
 }
 
 static int fail(struct mcap_writer *w, int rc)
