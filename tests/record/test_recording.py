@@ -114,7 +114,7 @@ def test_writers_with_different_qos_are_recorded_once(rig):
               "--count", 9999)
     late = rig.start("pub", "Square", "--qos", RELIABLE + ",durability=transient_local,history=keep_last:3")
     late.feed(*(shape("RED", x) for x in range(3)))
-    wait_for(lambda: os.path.exists(rig.dir / "a.mcap") and
+    wait_for(lambda: os.path.exists(rig.dir / "a.mcap") and os.path.getsize(rig.dir / "a.mcap") and
              len({line["data"]["color"] for line in rig.samples("a.mcap")}) == 2, "samples of both writers")
     recorder.stop()
     equal([line["data"]["x"] for line in rig.samples("a.mcap", "--filter", "color = 'RED'")], [0, 1, 2])
