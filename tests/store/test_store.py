@@ -144,6 +144,23 @@ def test_sub_names_the_line_of_a_doubtful_key(rig):
               [("3", "quotes"), ("4", "separator"), ("5", "comment"), ("6", "invisible"), ("7", "at most 128")])
 
 
+def test_sub_refuses_a_watch_list_that_is_not_utf8(rig):
+    key = "Gr\u00fcn"
+    keys, refusal = f"END\r\n\r\n{key}\r\n", "line 3: the text is not UTF-8"
+    words = ("Square", 99999, "--type", "ShapeType", "--watch", "list")
+    start_store(rig)
+    rig.publish("Square", [shape(key, 1)], qos=PERSISTENT)
+    (rig.dir / "list").write_bytes(keys.encode("utf-8-sig"))
+    sub = rig.subscribe(*words, qos=PERSISTENT)
+    wait_for(lambda: alive(sub), "current value")
+    (rig.dir / "next").write_bytes(keys.encode("cp1252"))
+    (rig.dir / "next").rename(rig.dir / "list")
+    sub.says(refusal)
+    assert refusal in rig.subscribe(*words).wait(2).err
+    rig.publish("Square", [shape(key, 2)], qos=PERSISTENT)
+    wait_for(lambda: shape(key, 2) in alive(sub), "sample for the old list")
+
+
 def store_quotes(rig):
     store = start_store(rig)
     rig.publish("Quotes", QUOTES, *QUOTE, qos=PERSISTENT)

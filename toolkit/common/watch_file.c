@@ -2,6 +2,7 @@
 /* The watch list of `apus sub --watch`; see watch_file.h. */
 #include "toolkit/common/watch_file.h"
 #include "base/shared/encoding.h"
+#include "base/shared/utf8.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -17,8 +18,16 @@
 #define FILE_BYTES_MAX ((size_t)4 << 20)
 #define WARNINGS_MAX   5
 
-/* Blanks around a key, empty lines and lines that begin with # do not count. */
-static void split(struct watch_file *f)
+static bool is_utf8(const char *text)
+{
+	for (size_t length; *text && (length = apus_utf8_length(text, SIZE_MAX));)
+		text += length;
+	return !*text;
+}
+
+/* Blanks around a key, empty lines and lines that begin with # do not count. Returns the number of the first line
+ * that is not UTF-8, or 0. */
+static uint32_t split(struct watch_file *f)
 {
 	char *rest = f->text + apus_mark_bytes(f->text);
 
@@ -27,6 +36,8 @@ static void split(struct watch_file *f)
 
 		rest = end + (*end != '\0') + (strncmp(end, "\r\n", 2) == 0);
 		*end = '\0';
+		if (!is_utf8(line))
+			return number;
 		while (end > line && strchr(" \t", end[-1]))
 			*--end = '\0';
 		line += strspn(line, " \t");
@@ -35,6 +46,7 @@ static void split(struct watch_file *f)
 			f->keys[f->count++] = line;
 		}
 	}
+	return 0;
 }
 
 /* Returns the part of a key that is probably not meant to belong to it, or NULL. */
@@ -74,8 +86,8 @@ static void warn_of_mistakes(const struct watch_file *f)
 		complain("warning: --watch %s: such lines in all: %u", f->path, odd);
 }
 
-/* Returns what is wrong, or NULL. */
-static const char *read_keys(struct watch_file *f, FILE *stream)
+/* Returns what is wrong, or NULL. Sets `line_out` if the fault is in one line. */
+static const char *read_keys(struct watch_file *f, FILE *stream, uint32_t *line_out)
 {
 	size_t bytes;
 
@@ -93,7 +105,9 @@ static const char *read_keys(struct watch_file *f, FILE *stream)
 	f->lines = calloc(bytes / 2 + 1, sizeof(*f->lines));
 	if (!f->keys || !f->lines)
 		return strerror(errno);
-	split(f);
+	*line_out = split(f);
+	if (*line_out)
+		return "the text is not UTF-8; save the file as UTF-8";
 	warn_of_mistakes(f);
 	return NULL;
 }
@@ -101,13 +115,16 @@ static const char *read_keys(struct watch_file *f, FILE *stream)
 int watch_file_load(struct watch_file *f)
 {
 	const char *fault;
+	uint32_t line = 0;
 	FILE *stream;
 
 	watch_file_free(f);
 	stream = fopen(f->path, "re");
-	fault = stream ? read_keys(f, stream) : strerror(errno);
+	fault = stream ? read_keys(f, stream, &line) : strerror(errno);
 	if (stream)
 		fclose(stream);
+	if (line)
+		return complain("--watch %s: line %u: %s", f->path, line, fault);
 	return fault ? complain("--watch %s: %s", f->path, fault) : EXIT_DONE;
 }
 
