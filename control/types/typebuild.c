@@ -7,6 +7,8 @@
  */
 #include "control/types/typebuild.h"
 
+#include "base/shared/stand_in.h"
+
 #include <stdlib.h>
 
 #include "wire/cdr/access.h"
@@ -443,8 +445,7 @@ static const struct apus_type *build_union(struct build *b, const struct apus_wi
 
 /* ---- by name ------------------------------------------------------------------------------------ */
 
-/* Files up to 0.7 describe a wchar as this alias (IDL_WCHAR_UNIT). */
-static const struct apus_type wchar_unit = {.name = "apus_wchar_unit",
+static const struct apus_type wchar_unit = {.name = APUS_WCHAR_STAND_IN,
 					    .kind = APUS_KIND_UINT16,
 					    .bit_bound = APUS_WSTRING_BITS,
 					    .size_bytes = sizeof(uint16_t),
@@ -498,25 +499,14 @@ static const struct apus_type *build_hash(struct build *b, const struct apus_wir
 	return n->type;
 }
 
-/* Files up to 0.7 describe a wstring as a sequence of this alias (IDL_WSTRING_UNIT). */
-static const char wstring_unit[] = "apus_wstring_unit";
-
 static bool is_wstring_unit(const struct build *b, const struct apus_wire_type_ref *ref)
 {
 	const struct apus_wire_type_object *o = ref->kind == APUS_WIRE_EK_COMPLETE
 							? apus_ctl_types_get(b->types, &ref->hash)
 							: NULL;
 
-	return o && o->kind == APUS_TK_ALIAS && o->name && strcmp(o->name, wstring_unit) == 0;
-}
-
-bool apus_ctl_type_has_stand_in(const struct apus_type *type)
-{
-	for (uint32_t i = 0; i < type->member_count; i++)
-		if (apus_ctl_type_has_stand_in(type->members[i].type))
-			return true;
-	return type->name == wstring_unit || type == &wchar_unit ||
-	       (type->element && apus_ctl_type_has_stand_in(type->element));
+	return o && o->kind == APUS_TK_ALIAS && o->name &&
+	       strcmp(o->name, APUS_WSTRING_STAND_IN) == 0;
 }
 
 static const struct apus_type *build_deeper(struct build *b, const struct apus_wire_type_ref *ref)
@@ -530,7 +520,7 @@ static const struct apus_type *build_deeper(struct build *b, const struct apus_w
 	case APUS_TK_STRING16: return build_wstring(b, ref->bound, NULL);
 	case APUS_TK_SEQUENCE:
 		return is_wstring_unit(b, ref->element)
-			       ? build_wstring(b, ref->bound, wstring_unit)
+			       ? build_wstring(b, ref->bound, APUS_WSTRING_STAND_IN)
 			       : build_sequence(b, ref->bound, ref->element);
 	case APUS_TK_ARRAY: return build_array(b, ref->dims, ref->dim_count, ref->element);
 	case APUS_WIRE_EK_COMPLETE: return build_hash(b, &ref->hash);

@@ -34,8 +34,5 @@ int apus_ctl_type_build(const struct apus_ctl_types *types,
 const struct apus_type *apus_ctl_built_type(const struct apus_ctl_built *built);
 /** Frees a descriptor with all it is made of. NULL is allowed. */
 void apus_ctl_built_free(struct apus_ctl_built *built);
-/** True if the type was built from TypeObjects with a stand-in for a wstring. Those serve recordings
- *  and stores. They must not be announced, because a peer would take the member for a sequence. */
-bool apus_ctl_type_has_stand_in(const struct apus_type *type);
 
 #endif

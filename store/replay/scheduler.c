@@ -16,6 +16,7 @@
 
 #include <apus/log.h>
 
+#include "base/shared/stand_in.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
@@ -380,6 +381,14 @@ static bool sends_stream(const struct client *c)
 	return is_found;
 }
 
+/* The size of the type that a feed of this version announces; 0 if it announces none. */
+static uint32_t announced_bytes(const struct topic_version *version)
+{
+	const struct apus_type *type = version->type;
+
+	return type && !apus_type_has_stand_in(type) ? type->type_mapping_bytes : 0;
+}
+
 /* A reader of another type never matches, and may only want to learn the type. It is shown the fullest version. */
 static const struct topic_version *shown_version(const struct client *c)
 {
@@ -387,8 +396,8 @@ static const struct topic_version *shown_version(const struct client *c)
 
 	for (const struct topic_version *s = best->first_of_topic; s && !has_type_of(c, best);
 	     s = s->next_of_topic)
-		if (s->place == best->place && s->type && client_suits(c, s) &&
-		    (!best->type || s->type->type_mapping_bytes > best->type->type_mapping_bytes))
+		if (s->place == best->place && client_suits(c, s) &&
+		    announced_bytes(s) > announced_bytes(best))
 			best = s;
 	return best;
 }

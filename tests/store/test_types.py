@@ -120,5 +120,16 @@ def test_a_reader_without_the_type_shows_the_new_field(rig):
         equal(alive(rig.subscribe("Orders", 2, *words, qos=LOG).wait()), [{**old, "venue": 0}, new])
 
 
+def test_a_file_with_stand_ins_serves_the_types_of_new_writers(rig):
+    """Release 0.7 has stored `old` in each topic, with --idl. Its TypeObjects cannot be announced."""
+    shutil.copy(HERE / "data" / "wide-4.db", rig.dir / "store.db")
+    start_store(rig)
+    old, new = {"id": 1, "w": "\u00e4"}, {"id": 2, "w": "\u20ac"}
+    for name, kind in (("Text", "wstring"), ("Letter", "wchar")):
+        (rig.dir / "wide.idl").write_text(f"struct {name} {{ @key long id; {kind} w; }};")
+        rig.publish(name, [new], "--idl", "wide.idl", qos=LOG)
+        equal(alive(rig.subscribe(name, 2, qos=LOG).wait()), [old, new])
+
+
 if __name__ == "__main__":
     main(globals())

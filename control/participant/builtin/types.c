@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/fresh.h"
 #include "base/log.h"
+#include "base/shared/stand_in.h"
 #include "control/types/assign.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/builtin/question.h"
@@ -395,8 +396,7 @@ void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_ty
 		(apus_ctl_type_traits(p->builtin->types, type) | APUS_TRAITS_FOR_PEERS) & wanted;
 	if (!record->is_writer && p->config.reader_never_blocks && !(wanted & APUS_TRAIT_STORES))
 		record->traits |= APUS_TRAIT_NEVER_BLOCKS;
-	if (p->config.announce_types == APUS_CTL_ANNOUNCE_NEVER ||
-	    apus_ctl_type_has_stand_in(type)) {
+	if (p->config.announce_types == APUS_CTL_ANNOUNCE_NEVER || apus_type_has_stand_in(type)) {
 		record->types = (struct apus_wire_type_information){0};
 		record->information_bytes = 0;
 	}
