@@ -313,7 +313,7 @@ static int bind_escape(struct apus_ctl_filter_compiler *c, const struct apus_ctl
 		return result;
 	if (text.length != 1)
 		return apus_ctl_filter_fail_at(&c->operands, &leaf->c,
-					       "ESCAPE needs one character");
+					       "ESCAPE needs one ASCII character");
 	*escape_out = (uint8_t)c->operands.pool[text.at];
 	return 0;
 }
