@@ -554,9 +554,9 @@ static void control_round(struct apus_participant *p)
 
 	pthread_mutex_lock(&p->lock);
 	if (p->is_exiting) {
-		/* Relaxed: this thread reads it next. */
-		atomic_store_explicit(&whole_of(p)->stop, true, memory_order_relaxed);
 		pthread_mutex_unlock(&p->lock);
+		/* It stays, because exit() does not join it. */
+		apus_lock_nap(10 * APUS_NS_PER_MS);
 		return;
 	}
 	apus_dp_worker_take_turn(p->control);

@@ -27,7 +27,8 @@ static struct apus_writer *writer, *side_writer;
 static struct apus_reader *reader, *side_reader;
 static bool is_driven;
 static uint32_t next_number;
-static int delay_us; /* of the requested write; negative: the end. The semaphore passes it on. */
+static _Atomic int
+	delay_us; /* of the requested write; negative: the end. Seq_cst: pairs with itself. */
 static sem_t requested, heard, has_entered, may_leave;
 
 static uint32_t draw(uint32_t count)
