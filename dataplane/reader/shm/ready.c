@@ -18,6 +18,9 @@
 /* A log stays in the list if it has records twice within BUSY_ROUNDS, until QUIET_ROUNDS have none. */
 #define BUSY_ROUNDS  128
 #define QUIET_ROUNDS 384
+/* A loop that asks a waitset has only the polls to read its logs, and each costs them a miss of the TLB. So its logs
+ * get a part of both times. */
+#define WAITSET_SHARE 4
 /* A reader says that it polls after so many records without arming, or if its poller never sleeps. */
 #define POLLING_RECORDS 1024
 /* When it arms again, it polls on for far longer than a store stays in a store buffer. */
@@ -180,12 +183,15 @@ static APUS_NOINLINE int poll_log(struct apus_dp_shm_in *end, struct apus_mono n
 static bool is_busy(struct apus_dp_worker *worker, struct apus_dp_shm_in *end)
 {
 	const uint64_t rounds = worker->shm_round - end->active_round;
+	const uint64_t share =
+		!worker->spawned && end->state->reader->watched.seeing_count ? WAITSET_SHARE : 1;
+	const uint64_t spent = QUIET_ROUNDS - QUIET_ROUNDS / share;
 
 	if (end->active_ordinal == end->log.next.ordinal)
 		return rounds < QUIET_ROUNDS;
 	end->active_ordinal = end->log.next.ordinal;
-	end->active_round = ++worker->shm_round;
-	return rounds < BUSY_ROUNDS;
+	end->active_round = ++worker->shm_round - spent;
+	return rounds < spent + BUSY_ROUNDS / share;
 }
 
 int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
