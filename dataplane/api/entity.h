@@ -106,7 +106,10 @@ struct apus_writer {
 	void (*_Atomic before_show)(struct apus_writer *writer); /* see apus_dp_writer_show() */
 	uint64_t introduced;          /* so many matches know it; under control's lock */
 	struct apus_wall latest_time; /* from the clock, with orders_by_source; under the turn */
-	struct apus_lock fill_lock;   /* of a write that fills its slot without the worker lock */
+	/* The newest sample that apus_writer_linger() has waited for, and since when; under the turn. */
+	apus_seq linger_last;
+	struct apus_mono linger_began;
+	struct apus_lock fill_lock; /* of a write that fills its slot without the worker lock */
 };
 
 /** A decoded sample and its arena: what apus_write_cdr() needs of the worker's scratch. */

@@ -252,6 +252,9 @@ static int end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apus_
 		apus_dp_writer_close_batch(w->dp, e.began);
 	apus_dp_writer_release(w->dp, e.began);
 	e.last = kind == APUS_DP_FLUSH ? w->dp->seq.handed : w->dp->seq.last;
+	if (kind == APUS_DP_DELETION && e.last && e.last == w->linger_last)
+		e.deadline = apus_mono_min(
+			e.deadline, apus_mono_add(w->linger_began, w->worker->config.linger_ns));
 	warned = apus_dp_end(&e);
 	apus_dp_worker_end_turn(w->worker);
 	deadline->ns = MAX(deadline->ns, e.extended.ns);
@@ -291,6 +294,17 @@ bool apus_dp_extend_linger(struct apus_writer *w, struct apus_mono began,
 	return true;
 }
 
+/* Readers get the usual time for their first progress, however long the writer was idle. Needs the worker lock. */
+static void begin_linger(struct apus_writer *w, struct apus_mono now)
+{
+	if (w->linger_last == w->dp->seq.sent)
+		return;
+	w->linger_last = w->dp->seq.sent;
+	w->linger_began = now;
+	APUS_DP_EACH_MATCH (s, w->dp)
+		s->acked_at = now;
+}
+
 int apus_writer_linger(struct apus_writer *writer, int64_t timeout_ns)
 {
 	const struct apus_mono began = apus_mono_now(), deadline = apus_mono_add(began, timeout_ns);
@@ -304,6 +318,7 @@ int apus_writer_linger(struct apus_writer *writer, int64_t timeout_ns)
 		return APUS_ECLOSED;
 	wait = apus_dp_writer_wait(writer);
 	apus_dp_writer_turn(writer);
+	begin_linger(writer, began);
 	while (rc == 0 &&
 	       apus_mono_before(apus_mono_now(),
 				until = progress_deadline(writer, writer->dp->seq.sent, began))) {

@@ -217,6 +217,24 @@ static void a_set_linger_and_a_reader_that_never_blocks_keep_the_bound(void **st
 	assert_false(is_prolonged(NULL, "on"));
 }
 
+static void a_reader_that_has_not_moved_yet_is_awaited_too(void **state)
+{
+	(void)state;
+	for (int shares = 0; shares < 2; shares++) {
+		struct apus_participant *sender = join("shm", shares ? "auto" : "off");
+		struct apus_participant *receiver = join(NULL, NULL);
+		struct apus_writer *w;
+
+		short_reader(receiver, 114);
+		w = write_backlog(sender, 114);
+		usleep(600000); /* longer than the wait for progress */
+		assert_int_equal(apus_writer_linger(w, 0), APUS_ETIMEDOUT);
+		assert_int_equal(apus_writer_linger(w, PATIENCE_NS), 0);
+		assert_int_equal(apus_participant_destroy(sender), APUS_ELOST);
+		assert_int_equal(apus_participant_destroy(receiver), 0);
+	}
+}
+
 static void readers_that_cannot_block_are_no_error(void **state)
 {
 	struct apus_participant *sender = join("writer.linger", "0ns");
@@ -386,6 +404,7 @@ int main(void)
 		cmocka_unit_test(a_single_take_shows_as_progress),
 		cmocka_unit_test(a_participant_reports_that_it_has_given_up),
 		cmocka_unit_test(a_set_linger_and_a_reader_that_never_blocks_keep_the_bound),
+		cmocka_unit_test(a_reader_that_has_not_moved_yet_is_awaited_too),
 		cmocka_unit_test(readers_that_cannot_block_are_no_error),
 		cmocka_unit_test(visitors_of_another_topic_do_not_prolong_a_deletion),
 		cmocka_unit_test(whatever_shows_an_idle_match_sets_it_up),
