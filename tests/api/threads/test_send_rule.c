@@ -197,11 +197,13 @@ static void a_saturated_loop_fills_its_datagrams(void **state)
 		assert_int_equal(write_tick(false), 0);
 		assert_true(poll_once() > 0 && !worker->pack.is_holding);
 	}
-	for (int i = 0; i < BURST; i++) {
+	/* One of these writes fills its batch, and closes it. */
+	for (int i = 0; i < APUS_DP_BATCH_PLACES + 1; i++) {
+		worker->batches.has_grown = false;
 		assert_int_equal(write_tick(false), 0);
 		/* No timer and no answer interferes with this part of a poll. */
 		apus_dp_worker_take_data_turn(worker);
-		apus_dp_pack_poll(worker, true, apus_mono_now());
+		apus_dp_pack_poll(worker, worker->batches.has_grown, apus_mono_now());
 		apus_dp_worker_end_turn(worker);
 		assert_true(worker->pack.is_holding);
 	}
