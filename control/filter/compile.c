@@ -292,6 +292,7 @@ static int compile_described(const struct apus_type *type, const char *expressio
 	c->operands.parameters = parameters;
 	c->operands.parameter_count = parameter_count;
 	c->operands.error = error;
+	c->operands.is_for_writer = term_out && !description;
 	result = compile(c, (uint32_t)bytes, limits->depth, aims, predicate_out, term_out);
 	if (result == 0 && description)
 		result = apus_ctl_filter_describe_to(c, term_out, c->step_count, description,

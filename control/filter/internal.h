@@ -178,6 +178,9 @@ struct apus_ctl_filter_operands {
 	const char *const *parameters;
 	uint32_t parameter_count;
 	struct apus_filter_error *error;
+	/* A writer compiles its reader's filter. Its char may be the reader's int8, since idlc 0.10 describes both
+	 * alike, so it refuses a comparison that would then have another result. */
+	bool is_for_writer;
 
 	struct apus_ctl_filter_member members[APUS_DP_FIELDS_MAX];
 	struct apus_dp_field fields[APUS_DP_FIELDS_MAX];

@@ -303,6 +303,8 @@ static int bind_char(struct apus_ctl_filter_operands *o, const struct constant *
 	text = pool_text(o, k);
 	if (text.length != 1)
 		return fail_constant(o, k, "single char");
+	if (o->is_for_writer && is_number(k))
+		return fail_constant(o, k, "quoted char, and the reader's member may be an int8");
 	*out = apus_ctl_filter_whole((uint8_t)o->pool[text.at]);
 	return 0;
 }
