@@ -117,6 +117,25 @@ def test_an_int8_stays_a_number(pair):
         assert (got.side, got.more.tolist(), got.mark) == (-2, [-1], "x")
 
 
+@pytest.mark.parametrize("expression, parameters", [("side = %0", [1]), ("low < side", [])])
+def test_a_writer_with_char_serves_the_filter_of_an_int8(pair, expression, parameters):
+    """A store, or the replay of an older recording, has a char where its readers have an int8."""
+    text, number = (make_dataclass("T", [("side", kind), ("low", kind)]) for kind in (apus.char, apus.int8))
+    reader = pair[1].reader("T", number, filter=expression, parameters=parameters, **ALL)
+    writer = pair[0].writer("T", text, **ALL)
+    writer.wait_matched(1, PATIENCE)
+    writer.write(text("\0", "\0"))
+    writer.write(text("\1", "\xfe"))
+    assert take(reader, 1) == [number(1, -2)]
+
+
+def test_apus_sub_prefers_a_writers_type_to_the_built_in_one_of_its_name(desk, start):
+    blob = make_dataclass("Blob", [("price", float)])
+    desk.writer("B", blob, durability="transient_local").write(blob(1.5))
+    sub = start("apus", "sub", "B", "--count", "1", "--qos", "reliability=reliable,durability=transient_local")
+    assert '{"price":1.5}' in sub.communicate(timeout=PATIENCE)[0]
+
+
 def test_a_recording_refuses_a_type_that_would_misread_it(desk, start):
     def kind(**fields):
         return make_dataclass("Q", fields.items())

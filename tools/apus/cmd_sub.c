@@ -388,9 +388,10 @@ static int follow_writer(struct subscriber *s)
 	apus_visit_endpoints(s->session.participant, look_for_other, &other);
 	if (!other.found)
 		return keep_guess(s, other.any);
+	/* A user's type may have the name of a built-in one. A failed look-up leaves the built-in one. */
 	type = apus_type_builtin(other.type_name);
-	rc = type ? 0 : apus_type_lookup(s->session.participant, &other.guid, LOOKUP_NS, &type);
-	if (rc != 0) {
+	rc = apus_type_lookup(s->session.participant, &other.guid, LOOKUP_NS, &type);
+	if (rc != 0 && !type) {
 		complain(
 			"cannot get type %s from the writer of topic %s (%s); pass its definition with --idl FILE",
 			other.type_name, s->topic, apus_strerror(rc));
