@@ -480,8 +480,8 @@ uint32_t apus_ctl_store_id(const struct apus_ctl_participant *participant);
 bool apus_ctl_endpoint_has_trait(const struct apus_ctl_endpoint *endpoint, uint16_t trait);
 
 /** Why a writer and a reader, in either order, do not match whatever their XTypes information says, with
- *  the remedy; else NULL. Only one has a key, and a vendor refuses that. Or, unless the rule is lenient,
- *  their ROS type hashes differ, or Fast DDS would give an enum another width. */
+ *  the remedy; else NULL. Only one has a key, their ROS type hashes differ, or Fast DDS may give an enum or a
+ *  wide character another width. A lenient rule leaves only the character, and a key that the peer's vendor refuses. */
 const char *apus_ctl_graph_type_conflict(const struct apus_ctl_graph *graph,
 					 const struct apus_ctl_endpoint *a,
 					 const struct apus_ctl_endpoint *b);

@@ -19,15 +19,6 @@ static bool is_keyed(const struct apus_guid *guid)
 	return kind == APUS_EID_WRITER_KEYED || kind == APUS_EID_READER_KEYED;
 }
 
-const char *apus_ctl_key_difference(const struct apus_guid *a, const struct apus_guid *b)
-{
-	if (is_keyed(a) == is_keyed(b))
-		return NULL;
-	return is_keyed(a) == apus_guid_is_reader(a)
-		       ? "only the reader's type has a key; declare the same key members on both sides"
-		       : "only the writer's type has a key; declare the same key members on both sides";
-}
-
 static bool compares_keys(const struct apus_ctl_graph *g, const struct apus_guid *endpoint)
 {
 	const struct apus_prefix prefix = apus_guid_prefix(endpoint);
@@ -37,12 +28,22 @@ static bool compares_keys(const struct apus_ctl_graph *g, const struct apus_guid
 	       (apus_wire_quirks(p->record.vendor, p->record.product) & APUS_QUIRK_COMPARES_KEYS);
 }
 
+#define ONLY_KEY(side) \
+	"only the " side "'s type has a key; declare the same key members on both sides"
+#define OR_LENIENT ", or override with the setting type_matching = lenient on both sides"
+
 const char *apus_ctl_graph_key_mismatch(const struct apus_ctl_graph *g, const struct apus_guid *a,
 					const struct apus_guid *b)
 {
-	const char *difference = apus_ctl_key_difference(a, b);
+	const bool is_readers = is_keyed(a) == apus_guid_is_reader(a);
 
-	return difference && (compares_keys(g, a) || compares_keys(g, b)) ? difference : NULL;
+	if (is_keyed(a) == is_keyed(b))
+		return NULL;
+	if (compares_keys(g, a) || compares_keys(g, b))
+		return is_readers ? ONLY_KEY("reader") : ONLY_KEY("writer");
+	if (g->config.types.is_lenient)
+		return NULL;
+	return is_readers ? ONLY_KEY("reader") OR_LENIENT : ONLY_KEY("writer") OR_LENIENT;
 }
 
 /* The digits of the hash that a ROS 2 endpoint has in its USER_DATA since Iron, or NULL. */
@@ -78,30 +79,49 @@ static const char *ros_conflict(const struct apus_ctl_endpoint *writer,
 			 "override with the reader's QoS ignore_member_names=on";
 }
 
-static const char *enum_conflict(const struct apus_ctl_endpoint *own,
-				 const struct apus_ctl_endpoint *other)
+/* Interop: Fast DDS has Fast CDR 1 up to 2.11, and later versions 2 can be built with either. Only Fast CDR 2
+ * has XCDR2. */
+static bool may_have_either_cdr(const struct apus_wire_participant_record *peer,
+				const struct apus_wire_endpoint_record *writer)
+{
+	return peer->product >= APUS_WIRE_PRODUCT(2, 12, 0) &&
+	       !(writer->qos.representation_count && writer->qos.representations[0] == APUS_XCDR2);
+}
+
+static const char *layout_conflict(const struct apus_ctl_type_rule *rule,
+				   const struct apus_ctl_endpoint *own,
+				   const struct apus_ctl_endpoint *other)
 {
 	const struct apus_wire_participant_record *peer = &other->participant->record;
+	const enum apus_wire_dialect dialect =
+		apus_wire_dialect_of(apus_wire_quirks(peer->vendor, peer->product));
+	const struct apus_type *type = own->own ? own->own->local.type : NULL;
 
-	if (!own->own ||
-	    apus_wire_dialect_of(apus_wire_quirks(peer->vendor, peer->product)) ==
-		    APUS_WIRE_STANDARD ||
-	    !own->own->local.type || !apus_wire_has_narrow_enum(own->own->local.type))
+	if (!type || dialect == APUS_WIRE_STANDARD)
 		return NULL;
-	return "Fast DDS-Gen ignores @bit_bound on an enum; use int8 or int16 on both sides, or, if the "
-	       "peer obeys it, set type_matching = lenient";
+	if (!rule->is_lenient && apus_wire_has_narrow_enum(type))
+		return "Fast DDS-Gen ignores @bit_bound on an enum; use int8 or int16 on both sides, or, if the "
+		       "peer obeys it, set type_matching = lenient";
+	if (dialect == APUS_WIRE_FAST_DDS_2 && rule->fast_dds_wchar == APUS_WIRE_WCHAR_UNKNOWN &&
+	    may_have_either_cdr(peer, (own->is_writer ? own : other)->record) &&
+	    apus_wire_has_wide_text(type))
+		return "Fast DDS 2.12 to 2.14 does not announce the size of a character in a wstring or wchar; "
+		       "set fast_dds.wchar_bytes to 2 for Fast CDR 2, or to 4 for Fast CDR 1";
+	return NULL;
 }
 
 const char *apus_ctl_graph_type_conflict(const struct apus_ctl_graph *g,
 					 const struct apus_ctl_endpoint *a,
 					 const struct apus_ctl_endpoint *b)
 {
+	const struct apus_ctl_type_rule *rule = &g->config.types;
 	const char *conflict = apus_ctl_graph_key_mismatch(g, &a->guid, &b->guid);
 
-	if (conflict || g->config.types.is_lenient)
-		return conflict;
-	conflict = a->is_writer ? ros_conflict(a, b) : ros_conflict(b, a);
-	return conflict ? conflict : a->own ? enum_conflict(a, b) : enum_conflict(b, a);
+	if (!conflict && !rule->is_lenient)
+		conflict = a->is_writer ? ros_conflict(a, b) : ros_conflict(b, a);
+	if (!conflict)
+		conflict = a->own ? layout_conflict(rule, a, b) : layout_conflict(rule, b, a);
+	return conflict;
 }
 
 bool apus_ctl_graph_has_counted(const struct apus_ctl_endpoint *e,

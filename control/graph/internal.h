@@ -221,14 +221,9 @@ void apus_ctl_graph_warn_mismatch(struct apus_ctl_graph *g, struct apus_ctl_endp
 				  const struct apus_ctl_endpoint *other, int policy);
 void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 				   const struct apus_wire_endpoint_record *other);
-/** Warns once for each sign that `e`, if it is local, and its new match may misread each other. */
-void apus_ctl_graph_warn_risks(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-			       const struct apus_ctl_endpoint *other);
 
 /* ---- graph/inconsistent.c ---- */
 
-/** Says which of a writer and a reader alone has a key, by the kinds of their entity ids; else NULL. */
-const char *apus_ctl_key_difference(const struct apus_guid *a, const struct apus_guid *b);
 /** In these two `e` is local, and `other` is a counterpart with the same type name. */
 bool apus_ctl_graph_has_counted(const struct apus_ctl_endpoint *e,
 				const struct apus_ctl_endpoint *other);

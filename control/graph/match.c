@@ -461,8 +461,6 @@ void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *en
 		if (room == APUS_CTL_HAS_ROOM && has_room(endpoint) && has_room(other)) {
 			make(g, endpoint->is_writer ? endpoint : other,
 			     endpoint->is_writer ? other : endpoint);
-			apus_ctl_graph_warn_risks(g, endpoint, other);
-			apus_ctl_graph_warn_risks(g, other, endpoint);
 			continue;
 		}
 		apus_counter_add(&g->counters.unmatched_full, 1);

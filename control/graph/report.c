@@ -10,7 +10,6 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"
 
 #include <apus/type.h>
@@ -18,13 +17,7 @@
 #include <string.h>
 
 /* Bits of apus_ctl_own.warned. The bits below APUS_POLICY_COUNT stand for the QoS policies. */
-enum {
-	WARNED_TYPE = APUS_POLICY_COUNT,
-	WARNED_TYPE_NAME,
-	WARNED_KEY,
-	WARNED_DIALECT,
-	WARNED_LIMIT
-};
+enum { WARNED_TYPE = APUS_POLICY_COUNT, WARNED_TYPE_NAME, WARNED_LIMIT };
 _Static_assert(WARNED_LIMIT < 32, "a bit for each cause");
 
 #define VALUE_BYTES 64
@@ -261,29 +254,4 @@ void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_end
 			kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
 			apus_wire_record_text(e->record, e->record->type),
 			apus_wire_record_text(other, other->type));
-}
-
-static void warn_risk(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-		      const struct apus_ctl_endpoint *other, int cause, const char *risk)
-{
-	if (risk && is_first(e, cause))
-		apus_warn("%s \"%s\" matches %s " APUS_GUID_FORMAT
-			  ", but samples may be misread or lost: %s",
-			  kind_name(e->is_writer), apus_ctl_graph_topic(g, e),
-			  kind_name(other->is_writer), APUS_GUID_ARGS(other->guid), risk);
-}
-
-void apus_ctl_graph_warn_risks(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
-			       const struct apus_ctl_endpoint *other)
-{
-	const struct apus_wire_participant_record *peer = &other->participant->record;
-	const enum apus_wire_dialect dialect =
-		apus_wire_dialect_of(apus_wire_quirks(peer->vendor, peer->product));
-
-	if (!e->own)
-		return;
-	warn_risk(g, e, other, WARNED_KEY, apus_ctl_key_difference(&e->guid, &other->guid));
-	warn_risk(g, e, other, WARNED_DIALECT,
-		  apus_wire_dialect_risk(e->own->local.type, dialect,
-					 g->config.types.fast_dds_wchar));
 }

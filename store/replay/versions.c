@@ -36,7 +36,7 @@ bool versions_concern(const struct client *c, const struct topic_version *versio
 
 static bool may_fit(const struct client *c, const struct topic_version *version)
 {
-	return client_suits(c, version) &&
+	return client_suits(c, version) && version->publication.keyed == c->publication.keyed &&
 	       strcmp(version->publication.type_name, c->publication.type_name) == 0;
 }
 

@@ -5,6 +5,7 @@ import functools
 import json
 import os
 import sys
+from pathlib import Path
 
 import cases_service
 from lib.runner import case, equal, expect
@@ -138,6 +139,31 @@ def other_layout():
         sub = read(world, "Session", "--idl", path, "--type", "Session")
         sub.wait_error("does not fit the type as Fast DDS-Gen lays it out")
         equal(sub.events, [], "samples")
+
+
+@case("fastdds-3/as-2.14-with-wchar")
+def unknown_character_size():
+    """Without its version, the recorded peer announces what 2.12 to 2.14 do. Only the setting gives a match."""
+    version, refusal = bytes.fromhex("0080 0400 03060200"), "set fast_dds.wchar_bytes to 2 for Fast CDR 2"
+    written = {"a": 1, "b": 1, "v": "x", "w": "y"}
+    for size in ("auto", "2"):
+        with World() as world:
+            capture, idl = Path(world.directory, "echo.pcapng"), Path(world.directory, "wide.idl")
+            capture.write_bytes(Path(path_of("echo.pcapng")).read_bytes().replace(version, bytes(2) + version[2:]))
+            idl.write_text("@final struct Pair { @key long a; @key long long b; wchar v; wchar w; };\n")
+            play(world, capture)
+            # The hashes of the recorded types would keep the pair apart, and version 2 has none.
+            words = ("--idl", idl, "--set", "announce_types=never", "--set", "fast_dds.wchar_bytes=" + size)
+            if size == "2":
+                data = read(world, "Pair", *words).wait_event(lambda event: event["data"]["a"] == 2, "a sample")["data"]
+                equal(data, {"a": 2, "b": -2, "v": "\1", "w": "\0"}, "the sample")
+                continue
+            for command in (("sub", "echo_Pair"), ("pub", "Pair", "--wait-matched", 1, json.dumps(written)),
+                            ("record", "-o", Path(world.directory, "a.mcap"), "echo_Pair")):
+                process = world.apus(*command, *words)
+                process.wait_error(refusal)
+                expect("does not match" in process.errors and not process.events, "a match")
+                process.kill()
 
 
 @case("fastdds-3/record")

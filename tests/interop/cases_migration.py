@@ -53,6 +53,7 @@ def wstring():
         writer.wait_event(lambda event: event.get("acknowledged") == 3, "the acknowledgements", 40)
         for process in (writer, live, recorder):
             process.stop()
+        expect(all("wchar_bytes" not in process.errors for process in (store, live, recorder)), "a needless warning")
         readers = [sub(world, "Notes", NOTE_IDL), peer(world, "note-fastdds", "sub")]
         equal([first(reader) for reader in readers], [NOTE, NOTE], "from the store")
         for process in (store, *readers):
@@ -67,11 +68,13 @@ def unknown_layout():
     """A narrow enum matches only if the setting allows it. A recording without a type gets a warning."""
     with World() as world:
         peer(world, "note-fastdds", "pub")
-        text = "@bit_bound(8) enum Kind { A }; @appendable struct Note { Kind kind; };"
+        text = "@bit_bound(8) enum Kind { A, B, C, D }; @appendable struct Note { Kind kind; };"
         sub(world, "Notes", text).wait_error("incompatible type Note: Fast DDS-Gen ignores @bit_bound")
         reader = sub(world, "Notes", text, "--set", "type_matching=lenient")
         world.apus("record", "-o", os.path.join(world.directory, "a.mcap")).wait_error("may be misread later")
-        reader.wait_error("may be misread or lost: the type has an enum with @bit_bound")
+        world.apus("record", "-o", os.path.join(world.directory, "b.mcap"),
+                   *idl(world, text)).wait_error("incompatible type Note: Fast DDS-Gen ignores @bit_bound")
+        first(reader)
 
 
 @case("migration/causes")

@@ -120,6 +120,19 @@ def test_a_reader_without_the_type_shows_the_new_field(rig):
         equal(alive(rig.subscribe("Orders", 2, *words, qos=LOG).wait()), [{**old, "venue": 0}, new])
 
 
+def test_versions_without_a_type_are_told_apart_by_their_key(rig):
+    start_store(rig)
+    versions = {1: "@key ", 2: ""}
+    for x, key in versions.items():
+        (rig.dir / f"{x}.idl").write_text(f"@final struct Order {{ {key}long id; long x; }};")
+        rig.publish("Orders", [{"id": 1, "x": x}], "--idl", f"{x}.idl", "--set", "announce_types=never", qos=LOG)
+    for x in versions:
+        for how in ((), ("--since", 0)):
+            sub = rig.subscribe("Orders", 99, "--idl", f"{x}.idl", *how, qos=LOG)
+            wait_for(sub.says("does not match their type or QoS").lines, "sample")
+            equal(alive(sub.stop(1)), [{"id": 1, "x": x}])
+
+
 def test_a_file_with_stand_ins_serves_the_types_of_new_writers(rig):
     """Release 0.7 has stored `old` in each topic, with --idl. Its TypeObjects cannot be announced."""
     shutil.copy(HERE / "data" / "wide-4.db", rig.dir / "store.db")

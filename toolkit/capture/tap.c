@@ -43,6 +43,7 @@ struct subscription {
 	bool has_marked, has_held;
 	struct apus_raw_reader *reader;
 	struct apus_reader *placeholder; /* see introduce() */
+	struct apus_type unannounced;    /* the reader's type, if it needs a real one */
 	bool tried;
 	struct tap_losses losses;
 };
@@ -534,6 +535,18 @@ static void end_introduction(struct subscription *sub)
 	sub->placeholder = NULL;
 }
 
+/* True if a type has a member whose width on the wire depends on how a Fast DDS program was built. */
+static bool has_uncertain_width(const struct apus_type *type)
+{
+	if (apus_type_is_wstring(type) || apus_type_is_wchar(type) ||
+	    (type->kind == APUS_KIND_ENUM && type->size_bytes < 4))
+		return true;
+	for (uint32_t i = 0; i < type->member_count; i++)
+		if (has_uncertain_width(type->members[i].type))
+			return true;
+	return type->element && has_uncertain_width(type->element);
+}
+
 static void subscribe(struct tap *t, const struct source *s)
 {
 	char names[QOS_PARTITIONS_MAX][NAME_BYTES];
@@ -572,6 +585,13 @@ static void subscribe(struct tap *t, const struct source *s)
 		qos.access_scope = APUS_SCOPE_GROUP;
 		qos.ordered_access = true;
 		o.subscriber = t->ordered;
+	}
+	/* With the real type, the library refuses a writer that it could misread. Other versions still match. */
+	if (s->has_dialect && s->type && has_uncertain_width(s->type)) {
+		sub->unannounced = *s->type;
+		sub->unannounced.type_information = sub->unannounced.type_mapping = NULL;
+		sub->unannounced.type_information_bytes = sub->unannounced.type_mapping_bytes = 0;
+		o.type = &sub->unannounced;
 	}
 	if (filter_applies(t, s)) {
 		o.type = s->type;

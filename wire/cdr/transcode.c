@@ -440,19 +440,9 @@ bool apus_wire_has_narrow_enum(const struct apus_type *type)
 	return features_of(type, false) & NARROW_ENUMS;
 }
 
-const char *apus_wire_dialect_risk(const struct apus_type *type, enum apus_wire_dialect peer,
-				   enum apus_wire_wchar wchar)
+bool apus_wire_has_wide_text(const struct apus_type *type)
 {
-	const unsigned features = type && peer != APUS_WIRE_STANDARD ? features_of(type, false) : 0;
-
-	if (features & NARROW_ENUMS)
-		return "the type has an enum with @bit_bound, which Fast DDS-Gen ignores; remove that "
-		       "annotation on both sides, or use int8 or int16";
-	if (features & (WIDE_STRINGS | WIDE_CHARS) && peer == APUS_WIRE_FAST_DDS_2 &&
-	    wchar == APUS_WIRE_WCHAR_UNKNOWN)
-		return "the type has a wstring or wchar, and Apus assumes the 4-byte characters of Fast CDR 1; set "
-		       "fast_dds.wchar_bytes to 4 to confirm that, or to 2 for Fast CDR 2";
-	return NULL;
+	return features_of(type, false) & (WIDE_STRINGS | WIDE_CHARS);
 }
 
 const char *apus_wire_other_extensibility(const struct apus_type *type, const uint8_t *payload,

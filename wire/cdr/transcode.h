@@ -44,9 +44,8 @@ enum apus_wire_dialect apus_wire_sample_dialect(const struct apus_type *type,
 /** True if a type has an enum of fewer than four bytes, which Fast DDS-Gen makes wider. */
 bool apus_wire_has_narrow_enum(const struct apus_type *type);
 
-/** Why a peer's layout of the type is not certain, with the remedy; else NULL. */
-const char *apus_wire_dialect_risk(const struct apus_type *type, enum apus_wire_dialect peer,
-				   enum apus_wire_wchar wchar);
+/** True if a type has a wstring or a wchar. */
+bool apus_wire_has_wide_text(const struct apus_type *type);
 
 /** The extensibility that a payload's header shows, if it is not that of the type; else NULL. */
 const char *apus_wire_other_extensibility(const struct apus_type *type, const uint8_t *payload,

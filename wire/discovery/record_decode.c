@@ -269,6 +269,10 @@ static enum apus_wire_verdict participant_param(void *context, uint16_t id,
 		return APUS_WIRE_ACCEPT;
 	case APUS_PID_CYCLONE_VERSION:
 		walk->cyclone_product = read_cyclone_product(*value);
+		/* Interop: Fast DDS 2 announces no version. From 2.12.0 on, it sends its network
+		 * configuration under this id. */
+		if (!walk->fastdds_product)
+			walk->fastdds_product = APUS_WIRE_PRODUCT(2, 12, 0);
 		return APUS_WIRE_ACCEPT;
 	case APUS_PID_FEATURES: record->features = read_features(*value); return APUS_WIRE_ACCEPT;
 	case APUS_PID_PROCESS: read_process(*value, record); return APUS_WIRE_ACCEPT;

@@ -111,6 +111,24 @@ static void warn_of_layout(struct apus_raw_reader *r, bool *has_warned,
 			       r->topic, APUS_GUID_ARGS(s->writer), cause);
 }
 
+/* Why a conversion is not certain; else NULL. Matching has settled that for a reader with the real type. */
+static const char *doubt_of(const struct apus_raw_reader *r, const struct apus_type *type,
+			    enum apus_wire_dialect dialect)
+{
+	if (!type)
+		return "without their type they keep its layout, which differs for a wstring, optional "
+		       "and mutable members and collections of enums; pass --idl FILE";
+	if (r->type != apus_type_opaque(false) && r->type != apus_type_opaque(true))
+		return NULL;
+	if (apus_wire_has_narrow_enum(type))
+		return "Fast DDS-Gen ignores @bit_bound on an enum; use int8 or int16 on both sides";
+	if (dialect == APUS_WIRE_FAST_DDS_2 && r->wchar == APUS_WIRE_WCHAR_UNKNOWN &&
+	    apus_wire_has_wide_text(type))
+		return "a wide character is taken to have 4 bytes; set fast_dds.wchar_bytes to 4 for "
+		       "Fast CDR 1, or to 2 for Fast CDR 2";
+	return NULL;
+}
+
 const struct apus_raw_sample *apus_raw_sample_standard(const struct apus_raw_sample *sample,
 						       const struct apus_type *type)
 {
@@ -123,11 +141,7 @@ const struct apus_raw_sample *apus_raw_sample_standard(const struct apus_raw_sam
 	if (dialect == APUS_WIRE_STANDARD || shown == &r->converted || !sample->payload ||
 	    sample->key_only || apus_wire_cdr_open(&cdr, sample->payload, sample->payload_bytes))
 		return sample;
-	warn_of_layout(
-		r, &r->warned_of_type, sample,
-		type ? apus_wire_dialect_risk(type, dialect, r->wchar)
-		     : "without their type they keep its layout, which differs for a wstring, optional "
-		       "and mutable members and collections of enums; pass --idl FILE");
+	warn_of_layout(r, &r->warned_of_type, sample, doubt_of(r, type, dialect));
 	dialect = apus_wire_sample_dialect(type, dialect, cdr.xcdr2 ? APUS_XCDR2 : APUS_XCDR1,
 					   r->wchar);
 	if (dialect == APUS_WIRE_STANDARD)

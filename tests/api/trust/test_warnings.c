@@ -91,25 +91,54 @@ static void a_changed_type_raises_a_status(void **state)
 	route_close(&pair);
 }
 
-/* Apus peers without type information still match. */
-static void a_lost_key_and_another_extensibility_are_logged(void **state)
+static const struct apus_member keyless[] = {{"id", &apus_type_uint32}};
+static const struct apus_type keyless_order = {
+	"Order",          APUS_KIND_STRUCT, .extensibility = APUS_MUTABLE,
+	.size_bytes = 4,  .align_bytes = 4, .members = keyless,
+	.member_count = 1};
+
+/* Neither type has type information. */
+static void a_key_on_one_side_does_not_match(void **state)
 {
-	const struct apus_member keyless[] = {{"id", &apus_type_uint32}};
-	const struct apus_type other = {
-		"Order",          APUS_KIND_STRUCT, .extensibility = APUS_MUTABLE,
-		.size_bytes = 4,  .align_bytes = 4, .members = keyless,
-		.member_count = 1};
+	const struct apus_type *const types[] = {&keyless_order, &order_type};
+	static const char *const causes[] = {
+		"incompatible type Order: only the reader's type has a key",
+		"incompatible type Order: only the writer's type has a key"};
+
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++)
+		for (int i = 0; i < 2; i++) {
+			struct route_pair pair;
+			struct apus_writer *w;
+			struct apus_reader *r;
+
+			begin_logging(NULL);
+			route_open(&pair, route, DOMAIN, NULL);
+			w = make_writer(pair.w, "Orders", types[i], reliable_qos());
+			r = make_reader(&pair, "Orders", types[!i], reliable_qos());
+			await_warning(&pair, "writer \"Orders\" does not match reader");
+			await_warning(&pair, causes[i]);
+			await_warning(&pair, "override with the setting type_matching = lenient");
+			await_inconsistent(&pair, r, 1);
+			assert_int_equal(apus_writer_matched(w), 0);
+			assert_int_equal(apus_reader_matched(r), 0);
+			route_close(&pair);
+		}
+}
+
+static void lenient_matches_and_another_extensibility_is_logged(void **state)
+{
 	struct route_pair pair;
 	struct apus_writer *w;
 
 	(void)state;
 	for (enum route route = 0; route <= ROUTE_UDP; route++) {
 		begin_logging(NULL);
-		route_open(&pair, route, DOMAIN, NULL);
-		w = make_writer(pair.w, "Orders", &other, reliable_qos());
+		route_open(&pair, route, DOMAIN,
+			   (const char *const[]){"type_matching", "lenient", NULL});
+		w = make_writer(pair.w, "Orders", &keyless_order, reliable_qos());
 		route_match(&pair, w, 1, make_reader(&pair, "Orders", &order_type, reliable_qos()),
 			    1);
-		await_warning(&pair, "may be misread or lost: only the reader's type has a key");
 		assert_int_equal(apus_write(w, &(uint32_t){1}), 0);
 		await_warning(&pair, "the types differ in extensibility");
 		/* A sample in shared memory that is too large stays unread. */
@@ -265,7 +294,8 @@ int main(void)
 		cmocka_unit_test_setup(incompatible_qos_is_logged_once, begin_logging),
 		cmocka_unit_test_setup(another_type_is_logged, begin_logging),
 		cmocka_unit_test_setup(a_changed_type_raises_a_status, begin_logging),
-		cmocka_unit_test_setup(a_lost_key_and_another_extensibility_are_logged,
+		cmocka_unit_test_setup(a_key_on_one_side_does_not_match, begin_logging),
+		cmocka_unit_test_setup(lenient_matches_and_another_extensibility_is_logged,
 				       begin_logging),
 		cmocka_unit_test_setup(a_filter_that_the_writer_cannot_apply_is_logged,
 				       begin_logging),

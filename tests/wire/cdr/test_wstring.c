@@ -126,9 +126,8 @@ static void the_setting_settles_the_width(void **state)
 			 two);
 	assert_int_equal(apus_wire_sample_dialect(&note, two, APUS_XCDR1, APUS_WIRE_WCHAR_2),
 			 three);
-	assert_non_null(apus_wire_dialect_risk(&note, two, APUS_WIRE_WCHAR_UNKNOWN));
-	assert_null(apus_wire_dialect_risk(&note, two, APUS_WIRE_WCHAR_4));
-	assert_null(apus_wire_dialect_risk(&note, three, APUS_WIRE_WCHAR_UNKNOWN));
+	assert_true(apus_wire_has_wide_text(&note));
+	assert_false(apus_wire_has_wide_text(&apus_shape_type));
 }
 
 int main(void)
