@@ -178,17 +178,26 @@ static void before_first_show(struct apus_writer *w)
 {
 	APUS_DEFER_CANCEL;
 	struct apus_participant *p = w->participant;
-	bool has_been_idle;
+	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), SHOW_NS);
+	bool has_been_idle, is_idle;
 
-	if (apus_biased_lock_is_held(&w->worker->turn.lock) ||
-	    !apus_ctl_domain_lock_within(p, SHOW_NS))
-		return;
-	apus_ctl_shm_start_endpoint(p, w->endpoint);
-	if (idle_count(w->endpoint) > 0)
-		apus_ctl_domain_changed(p);
-	/* Relaxed: only holders of the participant's lock write it. */
-	has_been_idle = atomic_load_explicit(&w->idle.promised, memory_order_relaxed) > 0;
-	pthread_mutex_unlock(&p->lock);
+	/* A publication may be put off; see before_first_write(). */
+	for (;; usleep(50)) {
+		if (apus_biased_lock_is_held(&w->worker->turn.lock) ||
+		    !apus_ctl_domain_lock_within(p, SHOW_NS))
+			return;
+		apus_ctl_shm_start_endpoint(p, w->endpoint);
+		if (idle_count(w->endpoint) > 0)
+			apus_ctl_domain_changed(p);
+		is_idle = idle_count(w->endpoint) > 0;
+		/* Relaxed: only holders of the participant's lock write it. */
+		has_been_idle = atomic_load_explicit(&w->idle.promised, memory_order_relaxed) > 0;
+		pthread_mutex_unlock(&p->lock);
+		if (!is_idle)
+			break;
+		if (!apus_mono_before(apus_mono_now(), deadline))
+			return;
+	}
 	while (has_been_idle && awaits_mapping(w))
 		usleep(50);
 	/* Release: pairs with the acquire in apus_dp_writer_show(). */
