@@ -204,6 +204,7 @@ struct apus_ctl_own {
 	uint64_t matched_total;       /**< arrivals (DDS total_count) */
 	uint64_t transitions;         /**< arrivals and departures */
 	uint64_t dead_peers;          /**< departures of participants that expired or died */
+	uint64_t parted;              /**< ends of matches whose endpoints no longer fit */
 	uint64_t incompatible_total;  /**< once for each version of the other endpoint */
 	uint64_t inconsistent_topics; /**< same topic, other type */
 

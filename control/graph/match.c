@@ -376,6 +376,8 @@ static void end(struct apus_ctl_graph *g, struct apus_ctl_match *m, bool leaves)
 	apus_ctl_table_remove(&g->match_table, pair_bits(m->writer, m->reader), m->idx);
 	detach(g, writer, m, leaves);
 	detach(g, reader, m, leaves);
+	if (reader->own && !leaves)
+		reader->own->parted++;
 	g->match_count -= !writer->is_builtin;
 	m->id = 0;
 	m->reader_next = g->match_free.first;

@@ -851,6 +851,7 @@ static bool publish_reader(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 	snapshot->generation = ++s->number;
 	snapshot->filter_generation = s->filter_generation;
 	snapshot->published = apus_mono_now();
+	snapshot->parted = (uint32_t)e->own->parted;
 	if (s->filter) {
 		snapshot->filter = s->filter->predicate;
 		if (e->record->filter.present)

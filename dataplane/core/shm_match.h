@@ -73,7 +73,9 @@ struct apus_dp_shm_page {
 	 * `lost` will add up to when no sample waits in the history any more. */
 	apus_shm_word owed;
 	apus_shm_word passed; /* the writer's progress; see writer/order.h */
-	uint8_t pad[104];
+	/* Each sample up to this number has a record, is in `lost` or `owed`, or was not for the reader. It may lag. */
+	apus_shm_word covered;
+	uint8_t pad[96];
 	apus_shm_word pins[];
 };
 _Static_assert(sizeof(struct apus_dp_shm_page) == 384, "shared layout");

@@ -9,58 +9,12 @@
 
 /* ---- matches -------------------------------------------------------------------------------- */
 
-/* Stores and the readers that merge their samples have their own positions. Discovery wants its records again. */
-static bool remembers(const struct apus_dp_reader_state *s)
-{
-	const struct apus_dp_reader *r = s->reader;
-
-	return s->reliable && r->topic && r->config.type && !r->defers_acks &&
-	       !r->durable.resumes && !s->durable.is_feed && !s->durable.is_stream;
-}
-
-static void forget_ended(struct apus_dp_reader *r, uint32_t idx)
-{
-	memmove(r->ended + idx, r->ended + idx + 1, (--r->ended_count - idx) * sizeof(*r->ended));
-}
-
-static void remember(const struct apus_dp_reader_state *s)
-{
-	const struct apus_dp_window *w = &s->net.window;
-	struct apus_dp_reader *r = s->reader;
-
-	if (!remembers(s) || s->net.is_deleted || w->delivered_end == 1 || w->start_movable)
-		return;
-	if (r->ended_count == r->match_capacity + APUS_DP_ENDED_SPARE)
-		forget_ended(r, 0);
-	r->ended[r->ended_count++] = (struct apus_dp_ended_match){s->guid, w->delivered_end};
-}
-
-/* Continues behind an earlier match of the same writer. A history of last values is wanted again, because it makes
- * the writer's instances alive. */
-static void resume(struct apus_dp_reader_state *s, const struct apus_dp_writer_match *m)
+/* has_parted: a change of QoS has ended the match, so the reader is owed no later sample. */
+static void end_match(struct apus_dp_reader_state *s, bool has_parted, struct apus_mono now)
 {
 	struct apus_dp_reader *r = s->reader;
-	const bool has_last_values =
-		m->transient_local && (s->replaces || !r->config.inbox.history.keep_all);
-	uint32_t idx = 0;
+	struct apus_dp_ended_match ended = {s->guid};
 
-	while (idx < r->ended_count && !apus_guid_equal(&r->ended[idx].writer, &s->guid))
-		idx++;
-	if (idx == r->ended_count)
-		return;
-	if (s->reliable && !has_last_values && !m->shm && !m->local) {
-		apus_dp_window_go_back(&s->net.window, r->ended[idx].next);
-		s->net.is_resumed = true;
-		s->net.tallies.matched.ns = 0; /* the writer's count includes the earlier match */
-	}
-	forget_ended(r, idx);
-}
-
-static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
-{
-	struct apus_dp_reader *r = s->reader;
-
-	remember(s);
 	s->durable.is_ending = true;
 	if (s->order.first)
 		apus_dp_order_flush(s, now);
@@ -73,7 +27,10 @@ static void end_match(struct apus_dp_reader_state *s, struct apus_mono now)
 		r->unmatched = now;
 	if (!s->net.is_deleted && s->net.spooled_from > r->spooled_from)
 		r->spooled_from = s->net.spooled_from;
-	apus_dp_reader_count_outstanding(s);
+	apus_dp_reader_count_outstanding(s, &ended);
+	if (has_parted)
+		ended.at.counted_end = 0;
+	apus_dp_outage_remember(s, &ended);
 	apus_dp_catchup_unmatch(s);
 	apus_dp_ranges_remove(&s->net.window.ahead, 1, INT64_MAX);
 	r->spent_count =
@@ -121,7 +78,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 			    m->past_unwanted ? APUS_DP_FROM_MATCH : APUS_DP_FROM_FIRST);
 	s->net.tallies.matched = published;
 	s->net.spooled_from = r->spooled_from;
-	resume(s, m);
+	apus_dp_outage_resume(s, m);
 	APUS_LIST_PUSH(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
 	r->worker->other_matches++;
 	return s;
@@ -143,6 +100,8 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 		if (s->order.first)
 			apus_dp_order_flush(s, now);
 		apus_dp_shm_set_ring(s, m->shm, now);
+		if (!m->shm) /* the window knows nothing of the log */
+			s->resumed = (struct apus_dp_bookmark){0};
 		s->durable = (struct apus_dp_durable_match){0};
 		s->damaged |= r->config.sink != NULL; /* the new ring may begin behind a loss */
 	}
@@ -170,10 +129,13 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 }
 
 /* Matches end first, so that their places are free for the new ones. The same writer in another
- * match begins afresh. */
+ * match begins afresh. The matches that end in one snapshot are taken to have the same cause. */
 static void end_matches(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap,
 			struct apus_mono now)
 {
+	const bool has_parted = snap->parted != r->parted;
+
+	r->parted = snap->parted;
 	for (uint32_t i = 0, k = 0; i < r->match_count;) {
 		struct apus_dp_reader_state **at = &r->matches[i];
 
@@ -183,7 +145,7 @@ static void end_matches(struct apus_dp_reader *r, const struct apus_dp_reader_sn
 		if (k < snap->match_count && snap->match[k].match_id == (*at)->match_id) {
 			i++;
 		} else {
-			end_match(*at, now);
+			end_match(*at, has_parted, now);
 			memmove(at, at + 1, (--r->match_count - i) * sizeof(*at));
 		}
 	}
@@ -308,7 +270,7 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	reader->durable.catchup.is_ending = true;
 	APUS_DP_EACH_WRITER (s, reader)
-		end_match(s, now);
+		end_match(s, true, now);
 	reader->match_count = 0;
 	if (reader->config.subscriber)
 		APUS_LIST_REMOVE(reader->config.subscriber->first, reader, group.next);

@@ -27,6 +27,7 @@ dataplane_sources += files(
   'net/report.c',
   'order/order.c',
   'order/release.c',
+  'outage.c',
   'reader.c',
   'receive.c',
   'retry.c',

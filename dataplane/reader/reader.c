@@ -124,7 +124,7 @@ static struct apus_dp_free_list lay_out_list(const struct apus_dp_reader *r, voi
 
 static size_t ended_capacity(const struct apus_dp_reader *r, uint32_t match_capacity)
 {
-	return r->config.reliable && r->config.type ? match_capacity + APUS_DP_ENDED_SPARE : 0;
+	return r->config.type ? match_capacity + APUS_DP_ENDED_SPARE : 0;
 }
 
 /* Returns the memory of the inbox. The parts that an idle reader touches come first. */

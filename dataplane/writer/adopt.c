@@ -58,6 +58,8 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 		*(is_store ? &w->losses.store_count : &w->losses.reader_count) +=
 			apus_dp_writer_lags(w, s);
 	}
+	if (s->host.shm)
+		apus_dp_writer_mark_covered(w, s);
 	apus_dp_writer_skip_to(s, w->seq.sent);
 	apus_dp_writer_set_local(s, NULL);
 	s->match_id = 0;

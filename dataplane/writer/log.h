@@ -77,6 +77,10 @@ void apus_dp_shm_out_wake(const struct apus_dp_shm_out *end);
 /** Counts samples that the reader will not get, where the reader sees them. */
 void apus_dp_shm_out_lose(struct apus_dp_shm_out *end, uint64_t count);
 
+/** Tells a reader how far its match has come, which its records do not show if it has a filter or is behind. */
+void apus_dp_writer_mark_covered(const struct apus_dp_writer *w,
+				 const struct apus_dp_writer_state *s);
+
 /** Part of apus_dp_writer_derive(): lists the logs, and works out their masks. */
 void apus_dp_writer_derive_logs(struct apus_dp_writer *w);
 /** Takes unused slots back, and frees the spill rings that have been empty since the last call. */

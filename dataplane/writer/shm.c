@@ -92,6 +92,16 @@ static bool trim_spill(struct apus_dp_shm_out *end)
 	return true;
 }
 
+void apus_dp_writer_mark_covered(const struct apus_dp_writer *w,
+				 const struct apus_dp_writer_state *s)
+{
+	const struct apus_dp_shm_out *end = s->host.shm;
+	const apus_seq last = s->host.behind ? apus_seq_max(s->cursor, end->owed_to) : w->seq.sent;
+
+	/* Release, pairs with read_rest() in reader/shm/ready.c. */
+	apus_shm_store(&end->page->covered, (uint64_t)last, release);
+}
+
 /* One ring at a time keeps the worker lock short. A writer with declared limits keeps its pages. */
 void apus_dp_writer_trim_logs(struct apus_dp_writer *w)
 {
@@ -116,6 +126,9 @@ static void join(const struct apus_dp_writer *w, const struct apus_dp_writer_sta
 	/* Relaxed, both: the stamp of the reader's first record orders them. */
 	apus_shm_store(&end->page->keeps_all, w->config.cache.depth == 0, relaxed);
 	apus_shm_store(&end->page->began, (uint64_t)s->cursor + 1, relaxed);
+	/* A reader that returns from an outage counts its loss, even if no sample follows. */
+	if (s->cursor && end->ready)
+		apus_dp_shm_out_wake(end);
 }
 
 /* Names the filter that the writer applies for a reader from the next sample on. */
@@ -382,6 +395,7 @@ static void note_backlog(struct apus_dp_writer *w, const struct apus_dp_writer_s
 		owed += !apus_dp_writer_is_rejected(w, slot, s->idx);
 	}
 	set_owed(end, owed);
+	apus_dp_writer_mark_covered(w, s);
 }
 
 static bool is_below_share(struct apus_dp_shm_out *end)

@@ -83,6 +83,8 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 		(void)apus_shm_log_refresh(&s->host.shm->log->records, &s->host.shm->member);
 		if (!apus_dp_is_reliable(s))
 			continue;
+		if (apus_dp_is_filtered(s))
+			apus_dp_writer_mark_covered(w, s);
 		apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
 		if (s->acked > before)
 			s->acked_at = now;

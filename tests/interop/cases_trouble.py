@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Frozen peers, failing multicast, names that move, NAT, cleaned directories and small containers."""
 
+import functools
 import json
 import os
 import shutil
@@ -14,6 +15,7 @@ from lib.world import Paths, World
 
 LAN = {"a": "192.168.1.1/24", "b": "192.168.1.2/24"}
 SHORT_LEASE = ["-s", "lease=3s", "-s", "announce.period=500ms"]
+LEASES = {"apus": 3, "cyclone": 10, "fastdds": 20}  # seconds
 UNICAST = ["-s", "multicast=off"]
 
 
@@ -57,6 +59,39 @@ def frozen_owner():
         sub.process.resume()
         expect(eventually(lambda: len(sub.samples()) > goal, 40), "the reader has not come back")
         expect("not through shared memory" not in sub.process.errors, sub.process.errors)
+
+
+def outage_is_counted(writer):
+    """Both sides expire each other and meet again. The reader counts what was written in between."""
+    with Network() as net:
+        net.link("lan", LAN)
+        stats = os.path.join(net.directory, "sub.stats")
+        sub = net.sub("apus", "Square", count=0, timeout=150, extra=[*SHORT_LEASE, "-s", "stats.file=" + stats])
+        net.pub(writer, "Square", count=3000, rate=20, matched=1, keep_all=True, timeout=150,
+                extra=SHORT_LEASE if writer == "apus" else [])
+        sub.wait_sample()
+
+        def counters():
+            return next(event["counters"] for event in net.apus("stats", stats, "--json", host="b").wait(20)
+                        if event.get("kind") == "reader" and event.get("topic") == "Square")
+
+        for host in LAN:
+            net.deafen(host, "lan")
+        time.sleep(LEASES[writer] + 3)
+        goal = len(sub.samples()) + 20
+        for host in LAN:
+            net.on(host, "nft", "delete", "table", "inet", "apus")
+        expect(eventually(lambda: len(sub.samples()) > goal, 60), "the writer has not come back")
+        xs = [s.x for s in sub.samples() if s.x]
+        missed = xs[-1] - xs[0] + 1 - len(xs)
+        equal(xs, sorted(set(xs)), "samples")
+        expect(missed > 0, "the outage has cost no sample")
+        expect(eventually(lambda: counters()["status.lost"] == missed, 20),
+               f"{missed} samples are missing, and {counters()['status.lost']} count as lost")
+
+
+for _writer in LEASES:
+    case(f"trouble/outage-is-counted-{_writer}", extended=True)(functools.partial(outage_is_counted, _writer))
 
 
 @case("trouble/saved-defaults")

@@ -206,9 +206,10 @@ void apus_dp_reader_tally(struct apus_dp_reader_state *s, const struct apus_wire
 bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s)
 {
 	const struct apus_dp_window *w = &s->net.window;
+	const apus_seq first = s->resumed.counted_end ? s->resumed.counted_end : w->first;
 
 	return s->net.tallies.is_used && s->reliable &&
-	       apus_dp_window_has_hole(w, apus_seq_max(s->net.tallies.reached.end, w->first) - 1);
+	       apus_dp_window_has_hole(w, apus_seq_max(s->net.tallies.reached.end, first) - 1);
 }
 
 /* ---- the end of a match --------------------------------------------------------------------- */
@@ -229,9 +230,31 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 	}
 }
 
+/* A window that has heard nothing leaves the bookmark where a log or an earlier match has put it. */
+static void mark_end(const struct apus_dp_reader_state *s, apus_seq end,
+		     struct apus_dp_ended_match *out)
+{
+	const struct apus_dp_window *w = &s->net.window;
+	const struct apus_dp_tallies *t = &s->net.tallies;
+
+	out->at = s->resumed;
+	if (s->reliable ? w->heartbeat_seen || w->delivered_end > apus_seq_max(out->at.next, 1)
+			: w->started) {
+		out->at.next = s->reliable ? apus_seq_max(w->delivered_end, w->first) : w->next;
+		out->at.counted_end =
+			apus_seq_max(apus_seq_max(out->at.counted_end, w->next + !!w->refused),
+				     apus_seq_max(end, t->reached.end));
+		out->at.counted_end = apus_seq_min(out->at.counted_end, APUS_DP_SEQ_MAX);
+	}
+	out->tally_end = t->reached.end;
+	out->passed = t->reached.passed;
+	out->arrived = t->arrived + (w->lost <= UINT32_MAX ? (int64_t)w->lost : 0);
+}
+
 /* A sample that waits behind a missing one is counted, not delivered. A match that an outage ends
  * may begin again, and the writer then repeats both samples in their order. */
-void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
+void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s,
+				      struct apus_dp_ended_match *out)
 {
 	/* One above the highest sequence number that is known to be meant for the reader. */
 	apus_seq end = s->net.window.highest + 1;
@@ -244,5 +267,6 @@ void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s)
 		apus_dp_reader_lose(s, s->refused != 0);
 	s->net.window.lost += apus_dp_window_outstanding(&s->net.window, end);
 	apus_dp_tally_reach(s, INT64_MAX);
+	mark_end(s, end, out);
 	end_tallies(s);
 }

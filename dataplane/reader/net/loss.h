@@ -19,6 +19,7 @@
 #include "base/clock.h"
 #include "base/guid.h"
 
+struct apus_dp_ended_match;
 struct apus_dp_reader;
 struct apus_dp_reader_state;
 struct apus_dp_worker;
@@ -62,7 +63,9 @@ bool apus_dp_tally_is_missing(const struct apus_dp_reader_state *s);
  *  reader has only its end, and is for all readers without a filter. */
 void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_guid *writer,
 			      const struct apus_wire_tally *last, struct apus_mono now);
-/** Counts the samples that are known to have been written, and that the ending match still lacks. */
-void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s);
+/** Counts the samples that are known to have been written, and that the ending match still lacks. Says where
+ *  the match and its count end. */
+void apus_dp_reader_count_outstanding(struct apus_dp_reader_state *s,
+				      struct apus_dp_ended_match *out);
 
 #endif

@@ -324,17 +324,22 @@ static bool precedes_share(const struct apus_dp_reader_state *s,
 	       !s->reader->config.sink && apus_wire_peer_is_apus(&s->peer);
 }
 
-/* The first HEARTBEAT of a resumed match. What is gone by now was written for no match. A writer that is behind the
+/* The first HEARTBEAT of a resumed match. What is gone by now was missed in the outage. A writer that is behind the
  * reader has begun anew with the same GUID, which a writer of Apus never does. */
 static void check_resumption(struct apus_dp_reader_state *s,
 			     const struct apus_wire_heartbeat *heartbeat)
 {
 	struct apus_dp_window *w = &s->net.window;
 
-	if (heartbeat->last < w->jump_end - 1 && !apus_wire_peer_is_apus(&s->peer))
+	if (heartbeat->last < w->jump_end - 1 && !apus_wire_peer_is_apus(&s->peer)) {
 		apus_dp_window_go_back(w, 1);
-	else
-		apus_dp_window_skip(w, 1, heartbeat->first, APUS_DP_RANGE_IRRELEVANT);
+		w->counted_end = 0;
+		s->resumed = (struct apus_dp_bookmark){0};
+	} else {
+		apus_dp_window_skip(w, 1, heartbeat->first,
+				    s->resumed.counted_end ? APUS_DP_RANGE_LOST
+							   : APUS_DP_RANGE_IRRELEVANT);
+	}
 }
 
 void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
@@ -357,7 +362,7 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		return;
 	if (APUS_INVARIANTS)
 		apus_dp_reader_check_invariants(state);
-	if (!w->heartbeat_seen && state->net.is_resumed)
+	if (!w->heartbeat_seen && state->resumed.next)
 		check_resumption(state, heartbeat);
 	if (!w->heartbeat_seen)
 		state->net.shared_after = heartbeat->last;
@@ -386,6 +391,10 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 static enum apus_dp_range_state state_of(const struct apus_dp_reader_state *s,
 					 const struct apus_wire_gap *gap)
 {
+	/* A writer that has matched the reader anew skips what it wrote in the outage. */
+	if (APUS_UNLIKELY(s->resumed.counted_end) && s->reliable && !gap->filtered_count &&
+	    (!s->net.window.heartbeat_seen || gap->start <= s->net.shared_after))
+		return APUS_DP_RANGE_LOST;
 	if ((s->reader->config.sink && !s->reader->topic) || !apus_wire_peer_is_apus(&s->peer) ||
 	    gap->filtered_count)
 		return APUS_DP_RANGE_IRRELEVANT;

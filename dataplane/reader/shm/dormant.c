@@ -37,7 +37,7 @@ void apus_dp_log_rest(struct apus_dp_shm_in *end)
 	r->logs.dormant_count++;
 }
 
-/* Answers a probe, and acts on assertions of liveliness. The ready bit orders the relaxed accesses. */
+/* Answers a probe, and acts on assertions of liveliness and on the start of the match. The ready bit orders the relaxed accesses. */
 static void read_page(struct apus_dp_shm_in *end, struct apus_mono now)
 {
 	/* Relaxed, all four: see above. */
@@ -50,6 +50,8 @@ static void read_page(struct apus_dp_shm_in *end, struct apus_mono now)
 		end->assertions = assertions;
 		apus_dp_reader_assert_writer(end->state, now);
 	}
+	if (APUS_UNLIKELY(end->last == 0))
+		apus_dp_shm_count_outage(end->state);
 	if (APUS_UNLIKELY(end->state->reader->config.subscriber) && end->state->order.first)
 		apus_dp_order_wake(end->state, now);
 }

@@ -91,6 +91,18 @@ void apus_dp_shm_count_lost(struct apus_dp_reader_state *s)
 	end->log.lost = 0;
 }
 
+void apus_dp_shm_count_outage(struct apus_dp_reader_state *s)
+{
+	apus_seq *counted_end = &s->resumed.counted_end;
+	/* Relaxed: the ready bit or the stamp of the first record orders it. */
+	const apus_seq began = (apus_seq)apus_shm_load(&s->shm->page->began, relaxed);
+
+	if (*counted_end && began > *counted_end && began <= APUS_DP_SEQ_MAX) {
+		apus_dp_reader_lose(s, (uint64_t)(began - *counted_end));
+		*counted_end = began;
+	}
+}
+
 static void note_hole(struct apus_dp_reader_state *s)
 {
 	s->shm->has_hole = true;
@@ -106,7 +118,10 @@ static void close_hole(struct apus_dp_reader_state *s, apus_seq seq)
 	const uint64_t began = apus_shm_load(&end->page->began, relaxed);
 
 	if (s->began == 0)
-		s->began = end->has_hole || began > (uint64_t)seq ? seq : (apus_seq)began;
+		s->began = end->has_hole || began > (uint64_t)seq
+				   ? seq
+				   : apus_seq_max((apus_seq)began, s->resumed.next);
+	apus_dp_shm_count_outage(s);
 	s->damaged |= end->has_hole && end->last;
 	end->has_hole = false;
 	end->listed_bytes_max = s->reader->config.payload_bytes_max;
@@ -168,8 +183,14 @@ static bool admit(struct apus_dp_reader_state *s, uint32_t flags, struct apus_dp
 	struct apus_wire_sample *sample = &lone->sample;
 	bool is_refused;
 
-	if (s->shm->listed_bytes_max == 0)
+	if (s->shm->listed_bytes_max == 0) {
+		/* The reader has had this part of the history in an earlier match. */
+		if (sample->seq < s->resumed.next) {
+			apus_counter_add(&r->counters.duplicates, 1);
+			return true;
+		}
 		close_hole(s, sample->seq);
+	}
 	if (sample->payload_bytes == 0 || sample->payload_bytes > r->config.payload_bytes_max) {
 		sample->payload = NULL;
 		lone->run.has_data = false;

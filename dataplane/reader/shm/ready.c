@@ -15,6 +15,8 @@
 #include "dataplane/reader/shm/record.h"
 #include "dataplane/reader/take/take.h"
 
+#include <sys/param.h>
+
 /* A log stays in the list if it has records twice within BUSY_ROUNDS, until QUIET_ROUNDS have none. */
 #define BUSY_ROUNDS  128
 #define QUIET_ROUNDS 384
@@ -256,18 +258,42 @@ static void join(struct apus_dp_reader_state *s)
 	worker->is_armed = false;
 }
 
+/* Moves the bookmark behind an ended log. `lacking` samples follow the last one that the reader has. */
+static void mark_end(struct apus_dp_reader_state *s, uint64_t covered, uint64_t lacking)
+{
+	/* Relaxed: a number to look at. */
+	const uint64_t began = apus_shm_load(&s->shm->page->began, relaxed);
+	struct apus_dp_bookmark *at = &s->resumed;
+	uint64_t last;
+
+	if (!began)
+		return;
+	last = MIN(MAX((uint64_t)s->shm->last, began - 1), (uint64_t)APUS_DP_SEQ_MAX);
+	at->next = apus_seq_max(at->next, (apus_seq)last + 1);
+	last = MIN(MAX(last + lacking, covered), (uint64_t)APUS_DP_SEQ_MAX - 1);
+	at->counted_end = apus_seq_max(at->counted_end, (apus_seq)last + 1);
+	/* Only the end of its own match makes a writer tell a best-effort reader what its filter has rejected. */
+	if (!s->reliable && !covered && apus_dp_reader_is_selective(s->reader))
+		at->counted_end = 0;
+}
+
 /* A killed writer may have appended a record without setting the bit. */
 static void read_rest(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	const struct apus_shm_log_reader *log = &s->shm->log;
+	/* Acquire: pairs with apus_dp_writer_mark_covered(), so the records and totals below include it. */
+	const uint64_t covered = apus_shm_load(&s->shm->page->covered, acquire);
+	uint64_t lacking;
 
 	s->shm->ended = true;
 	for (uint32_t n = 0; n < 4 * log->shape.last_cell && !s->shm->is_stalled && !log->broken &&
 			     apus_shm_log_exceeds(log, 0);)
 		n += 1 + (uint32_t)apus_dp_shm_drain(s, now);
 	apus_dp_shm_count_lost(s);
-	if (s->reliable)
-		apus_dp_reader_lose(s, apus_dp_shm_in_outstanding(s->shm));
+	apus_dp_shm_count_outage(s);
+	lacking = s->reliable ? apus_dp_shm_in_outstanding(s->shm) : 0;
+	apus_dp_reader_lose(s, lacking);
+	mark_end(s, covered, lacking);
 	apus_dp_slots_copy_orphans(s->reader);
 }
 

@@ -33,6 +33,9 @@ int apus_dp_shm_drain_to(struct apus_dp_shm_in *end, uint64_t until, uint32_t ma
 /** drain.c: counts the samples that the reader has missed since the last call. */
 void apus_dp_shm_count_lost(struct apus_dp_reader_state *s);
 
+/** drain.c: counts what lies between an earlier match and this one, once the writer has said where it begins. */
+void apus_dp_shm_count_outage(struct apus_dp_reader_state *s);
+
 /** Skips the records of other readers. Returns false if the reader has none. */
 static inline bool apus_dp_shm_has_record(struct apus_dp_shm_in *end)
 {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Programs that set nothing.
-foreach name : ['budget', 'bursts', 'channel', 'endings', 'growth', 'host', 'shm_auto', 'stopped', 'value_arena']
+foreach name : ['budget', 'bursts', 'channel', 'endings', 'growth', 'host', 'outage', 'shm_auto', 'stopped', 'value_arena']
   test('api-defaults-' + name, executable('test_' + name, 'test_' + name + '.c',
     '../support/allocations.c', dependencies: [apus_internal_dep, cmocka], link_args: wrap),
     env: name in ['bursts', 'growth'] ? {} : as_user, # mlockall() needs a privilege

@@ -513,7 +513,7 @@ static void best_effort_losses_count_from_the_first_fragment(void **state)
 
 static uint64_t lost_at_the_end(void)
 {
-	apus_dp_reader_count_outstanding(s);
+	apus_dp_reader_count_outstanding(s, &(struct apus_dp_ended_match){0});
 	return lost_on_the_way(e.reader);
 }
 

@@ -324,6 +324,7 @@ static void a_reader_that_joins_a_stream_has_lost_nothing(void **state)
 static void a_second_match_does_not_count_what_the_first_has_received(void **state)
 {
 	begin(*state, 1);
+	ends.reader->topic = "T"; /* a built-in reader remembers no match */
 	write_some(200, 4);
 	run(500 * MS);
 	match_reader(false);
@@ -335,6 +336,47 @@ static void a_second_match_does_not_count_what_the_first_has_received(void **sta
 	run(500 * MS);
 	assert_int_equal(count_lost(), 0);
 	assert_sum();
+	finish();
+}
+
+/* The writer's match lasts, so its tallies know what has passed the filter. */
+static void a_second_match_counts_what_passed_between_the_two(void **state)
+{
+	begin(*state, 1);
+	ends.reader->topic = "T";
+	write_some(200, 4);
+	run(500 * MS);
+	match_reader(false);
+	write_some(200, 4);
+	match_reader(true);
+	run(6000 * MS);
+	write_without_faults();
+	run(1500 * MS);
+	assert_true(count_lost() > 0);
+	assert_sum();
+	finish();
+}
+
+/* Nobody has applied a filter to the samples between the matches. */
+static void both_sides_end_the_match(void **state)
+{
+	uint64_t before;
+
+	begin(*state, 1);
+	ends.reader->topic = "T";
+	write_some(200, 4);
+	write_without_faults(); /* a best-effort reader learns of no number behind its last sample */
+	run(500 * MS);
+	wire_match(&pair, &ends, false, &options);
+	write_some(200, 4);
+	run(MS);
+	before = count_lost();
+	wire_match(&pair, &ends, true, &options);
+	run(1000 * MS);
+	if (!options.reliable)
+		write_without_faults();
+	run(1500 * MS);
+	assert_int_equal(count_lost() - before, 200);
 	finish();
 }
 
@@ -532,6 +574,15 @@ int main(void)
 		BEST_EFFORT(a_late_reader_has_lost_a_writers_first_samples),
 		BEST_EFFORT(a_reader_that_joins_a_stream_has_lost_nothing),
 		BEST_EFFORT(a_second_match_does_not_count_what_the_first_has_received),
+		BEST_EFFORT(a_second_match_counts_what_passed_between_the_two),
+		cmocka_unit_test_prestate(a_second_match_counts_what_passed_between_the_two,
+					  &(struct scene){0}),
+		cmocka_unit_test_prestate(a_second_match_counts_what_passed_between_the_two,
+					  &(struct scene){.is_unfiltered = true}),
+		BEST_EFFORT(both_sides_end_the_match),
+		cmocka_unit_test_prestate(both_sides_end_the_match, &(struct scene){0}),
+		cmocka_unit_test_prestate(both_sides_end_the_match,
+					  &(struct scene){.is_unfiltered = true}),
 		BEST_EFFORT(a_stream_that_began_earlier_counts_from_the_match),
 		BEST_EFFORT(filter_changes_keep_the_count),
 		cmocka_unit_test_prestate(filter_changes_keep_the_count, &(struct scene){0}),

@@ -231,7 +231,11 @@ static struct range accountable(const struct item *writer, const struct item *re
 		return count;
 	if (!has_ended(writer, reader))
 		return (struct range){passing, passing};
-	if (pair->resumed_count)
+	/* A reliable reader counts what it misses between two matches, unless it gets a history of last values. */
+	if (pair->resumed_count && reader->reliable &&
+	    !(reader->durable && (writer->depth || reader->depth)))
+		count.least = MAX(count.least, passing);
+	else if (pair->resumed_count)
 		count.least += count_passing(writer, reader, pair->resumed_index, begun) -
 			       pair->resumed_count;
 	return count;
