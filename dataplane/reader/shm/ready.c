@@ -149,7 +149,7 @@ static bool is_left_to_takes(const struct apus_dp_worker *worker, const struct a
 	     apus_shm_log_exceeds(&end->log, APUS_WIRE_RUN_MAX)))
 		return false;
 	if (!worker->spawned)
-		return true;
+		return !apus_mono_before(r->logs.tried_at, worker->poller.since);
 	/* A take that has been quicker than the doorbell shows a loop that does not sleep. */
 	return (end->is_left || (apus_dp_worker_thread && !has_records)) &&
 	       now.ns - end->received_at.ns < SILENT_NS;

@@ -140,6 +140,30 @@ static void a_poll_leaves_the_log_until_the_takes_stop(void **state)
 	assert_int_equal(stored(), 3);
 }
 
+/* A loop over many readers polls several times between two takes of one. */
+static void the_backlog_of_a_queue_stays_in_the_log_through_several_polls(void **state)
+{
+	struct apus_writer *writer = tick_writer(&p, "Queue", false);
+	struct apus_reader *reader = tick_reader(&p, "Queue", false, 0);
+	struct tick tick = {0};
+
+	(void)state;
+	route_match(&p, writer, 1, reader, 1);
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(apus_write(writer, &tick), 0);
+		route_settle(&p);
+		assert_int_equal(apus_take_next(reader, &tick, NULL, NULL), 1);
+	}
+	assert_int_equal(apus_write(writer, &tick), 0);
+	reader->dp->logs.tried_at = reader->worker->poller.polled_at;
+	reader->dp->logs.next->received_at = reader->dp->logs.tried_at;
+	for (int i = 0; i < 3; i++)
+		poll_after(reader->worker, 1);
+	assert_int_equal(reader->dp->inbox.history.sample_count, 0);
+	poll_after(reader->worker, MSEC);
+	assert_int_equal(reader->dp->inbox.history.sample_count, 1);
+}
+
 static void a_poll_after_a_pause_or_behind_a_backlog_receives(void **state)
 {
 	(void)state;
@@ -318,6 +342,7 @@ int main(void)
 		TEST(a_take_returns_all_that_was_there),
 		TEST(repeated_keys_are_grouped_without_the_history),
 		TEST(a_poll_leaves_the_log_until_the_takes_stop),
+		TEST(the_backlog_of_a_queue_stays_in_the_log_through_several_polls),
 		TEST(a_poll_after_a_pause_or_behind_a_backlog_receives),
 		TEST(one_poll_suffices_for_a_status_and_a_condition),
 		TEST(a_waitset_and_a_descriptor_see_each_sample),
