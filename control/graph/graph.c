@@ -102,8 +102,10 @@ void apus_ctl_graph_destroy(struct apus_ctl_graph *g)
 
 		apus_ctl_graph_let_go(g, &kept);
 	}
-	for (uint32_t i = 0; i < g->own_free.unused; i++)
+	for (uint32_t i = 0; i < g->own_free.unused; i++) {
 		apus_ctl_graph_free_counted(own_at(g, i));
+		free(own_at(g, i)->changed);
+	}
 	for (uint32_t i = 0; i < g->group_free.unused; i++)
 		free(g->groups[i].topic);
 	apus_ctl_graph_close_tables(g);
@@ -458,6 +460,8 @@ static void drop_endpoint(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 	e->record = NULL;
 	e->own_path = NULL;
 	if (e->own) {
+		free(e->own->changed);
+		e->own->changed = NULL;
 		g->starved_count -= e->own->starved;
 		e->own->dirty_next = g->own_free.first;
 		g->own_free.first = e->own->idx;

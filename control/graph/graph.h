@@ -193,6 +193,10 @@ struct apus_ctl_local {
 /** Writers: nothing is new but the filters of readers that stay, or which readers of this process are still there.
  *  The data plane can do without this for a while: see apus_ctl_publisher_turn_at(). */
 #define APUS_CTL_DIRTY_FILTERS 4u
+/** Readers: only the matches with the writers of apus_ctl_graph_take_changed() have changed. */
+#define APUS_CTL_DIRTY_WRITERS 8u
+/** A reader with fewer matches keeps no such list. */
+#define APUS_CTL_PARTIAL_MIN 64u
 
 /** What only endpoints of ours have. Read-only outside graph.c. */
 struct apus_ctl_own {
@@ -203,8 +207,8 @@ struct apus_ctl_own {
 	/* Statuses: cumulative, never fall. */
 	uint64_t matched_total;       /**< arrivals (DDS total_count) */
 	uint64_t transitions;         /**< arrivals and departures */
-	uint64_t dead_peers;          /**< departures of participants that expired or died */
-	uint64_t parted;              /**< ends of matches whose endpoints no longer fit */
+	uint32_t dead_peers;          /**< departures of participants that expired or died */
+	uint32_t parted;              /**< ends of matches whose endpoints no longer fit */
 	uint64_t incompatible_total;  /**< once for each version of the other endpoint */
 	uint64_t inconsistent_topics; /**< same topic, other type */
 
@@ -215,7 +219,10 @@ struct apus_ctl_own {
 	int16_t incompatible_policy; /**< the last one, enum apus_policy */
 	uint32_t warned; /**< causes of refused matches that were logged; see report.c */
 	uint32_t counted_bytes;
-	uint8_t *counted; /**< see inconsistent.c */
+	uint8_t *counted;          /**< see inconsistent.c */
+	struct apus_guid *changed; /**< see APUS_CTL_DIRTY_WRITERS */
+	uint32_t changed_count;
+	uint32_t unrouted_count; /**< matches that no status counts yet; written by shm/idle.c */
 };
 
 /** An endpoint's own locators, and where they lead. */
@@ -428,6 +435,13 @@ struct apus_ctl_endpoint *apus_ctl_graph_take_dirty(struct apus_ctl_graph *graph
 /** Puts a local endpoint into the dirty list. */
 void apus_ctl_graph_mark_dirty(struct apus_ctl_graph *graph, struct apus_ctl_endpoint *endpoint,
 			       uint32_t dirty);
+/** The same for a change of its match with one `other` endpoint. A reader with many matches gets
+ *  APUS_CTL_DIRTY_WRITERS instead of `dirty`. */
+void apus_ctl_graph_mark_match(struct apus_ctl_graph *graph, struct apus_ctl_endpoint *endpoint,
+			       const struct apus_guid *other, uint32_t dirty);
+/** Empties a local reader's list of changed writers, which may repeat one. The result is valid until the
+ *  reader is marked again. */
+const struct apus_guid *apus_ctl_graph_take_changed(struct apus_ctl_endpoint *reader);
 
 /** Sets the one hook: called when a match ends, before it leaves the graph. For publish.c. */
 void apus_ctl_graph_on_match_end(struct apus_ctl_graph *graph,

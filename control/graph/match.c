@@ -17,6 +17,7 @@
 #include <apus/store.h>
 #include <apus/stream.h>
 
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- the rule ----------------------------------------------------------------------------------- */
@@ -252,6 +253,8 @@ static uint32_t *prev_link(struct apus_ctl_match *m, bool of_writer)
 static void note_transition(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 			    const struct apus_ctl_match *m, uint32_t dirty)
 {
+	const struct apus_guid *other = &endpoint_at(g, e->is_writer ? m->reader : m->writer)->guid;
+
 	if (!e->own)
 		return;
 	e->own->transitions++;
@@ -259,10 +262,10 @@ static void note_transition(struct apus_ctl_graph *g, struct apus_ctl_endpoint *
 		struct apus_dp_graph_status shown;
 
 		apus_dp_board_mine(e->own->local.board, &shown);
-		shown.last_match = endpoint_at(g, e->is_writer ? m->reader : m->writer)->guid;
+		shown.last_match = *other;
 		apus_dp_board_write(e->own->local.board, &shown);
 	}
-	apus_ctl_graph_mark_dirty(g, e, dirty);
+	apus_ctl_graph_mark_match(g, e, other, dirty);
 }
 
 bool apus_ctl_is_store_name(const char *name)
@@ -510,7 +513,7 @@ void apus_ctl_graph_touch_as(struct apus_ctl_graph *g, struct apus_ctl_endpoint 
 			endpoint_at(g, endpoint->is_writer ? m->reader : m->writer);
 
 		if (other->is_local)
-			apus_ctl_graph_mark_dirty(g, other, dirty);
+			apus_ctl_graph_mark_match(g, other, &endpoint->guid, dirty);
 	}
 }
 
@@ -556,6 +559,37 @@ void apus_ctl_graph_mark_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoin
 		g->dirty_last = e->idx;
 	}
 	own->dirty |= (uint8_t)dirty;
+}
+
+/* Returns false without memory. The list doubles at each power of two. */
+static bool add_changed(struct apus_ctl_own *own, const struct apus_guid *writer)
+{
+	const size_t count = own->changed_count;
+
+	if ((count & (count - 1)) == 0) {
+		struct apus_guid *larger = realloc(own->changed, (2 * count + 1) * sizeof(*larger));
+
+		if (!larger)
+			return false;
+		own->changed = larger;
+	}
+	own->changed[own->changed_count++] = *writer;
+	return true;
+}
+
+void apus_ctl_graph_mark_match(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
+			       const struct apus_guid *other, uint32_t dirty)
+{
+	if (!e->is_writer && e->match_count >= APUS_CTL_PARTIAL_MIN &&
+	    e->own->changed_count < e->match_count && add_changed(e->own, other))
+		dirty = APUS_CTL_DIRTY_WRITERS;
+	apus_ctl_graph_mark_dirty(g, e, dirty);
+}
+
+const struct apus_guid *apus_ctl_graph_take_changed(struct apus_ctl_endpoint *reader)
+{
+	reader->own->changed_count = 0;
+	return reader->own->changed;
 }
 
 uint64_t apus_ctl_graph_best_effort_match(const struct apus_ctl_graph *g)

@@ -487,12 +487,12 @@ static void on_match_ended(void *user, const struct apus_ctl_match *match)
 
 static void on_published(void *user, struct apus_ctl_endpoint *endpoint, uint32_t dirty)
 {
-	if (endpoint->is_writer && !endpoint->is_builtin) {
+	if (endpoint->is_writer && !endpoint->is_builtin && dirty != APUS_CTL_DIRTY_STATUS) {
 		apus_ctl_host_groups_join(user, endpoint);
 		if (dirty & APUS_CTL_DIRTY_MATCHES)
 			apus_ctl_refilter_note_matches(user, endpoint);
 	}
-	apus_ctl_domain_published(user, endpoint, dirty);
+	apus_ctl_domain_published(endpoint);
 }
 
 static int create_publisher(struct apus_participant *p)

@@ -27,7 +27,7 @@
 #include <string.h>
 
 /* What ends in a snapshot. */
-#define NEWS (APUS_CTL_DIRTY_MATCHES | APUS_CTL_DIRTY_FILTERS)
+#define NEWS (APUS_CTL_DIRTY_MATCHES | APUS_CTL_DIRTY_FILTERS | APUS_CTL_DIRTY_WRITERS)
 /* News of filters wait so long for each match of their writer after its last snapshot, if it has so many. */
 #define PUT_OFF_NS      5000
 #define PUT_OFF_MATCHES 256
@@ -819,7 +819,7 @@ static bool publish_writer(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 	while ((m = apus_ctl_graph_next_match(p->graph, e, m)))
 		snapshot->match_count +=
 			fill_reader(p, e, m, g, &snapshot->match[snapshot->match_count]);
-	snapshot->dead_readers = (uint32_t)e->own->dead_peers;
+	snapshot->dead_readers = e->own->dead_peers;
 	avoid_mixed_multicast(snapshot);
 	keep_multicast_on_host(snapshot);
 	if (!make_index(e->own->local.type, g, old)) {
@@ -835,15 +835,58 @@ static bool publish_writer(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 	return true;
 }
 
-static bool publish_reader(struct apus_ctl_publisher *p, struct apus_ctl_endpoint *e)
+static void fill_all_writers(const struct apus_ctl_publisher *p, struct apus_ctl_endpoint *reader,
+			     struct apus_dp_reader_snapshot *snapshot)
+{
+	const struct apus_ctl_match *m = NULL;
+
+	(void)apus_ctl_graph_take_changed(reader);
+	while ((m = apus_ctl_graph_next_match(p->graph, reader, m)))
+		snapshot->match_count +=
+			fill_writer(p, reader, m, &snapshot->match[snapshot->match_count]);
+	qsort(snapshot->match, snapshot->match_count, sizeof(snapshot->match[0]), by_guid);
+}
+
+/* A writer without a match, or without a route yet, keeps the match_id 0. */
+static void fill_changed_writers(const struct apus_ctl_publisher *p,
+				 struct apus_ctl_endpoint *reader,
+				 struct apus_dp_reader_snapshot *snapshot)
+{
+	const uint32_t count = reader->own->changed_count;
+	const struct apus_guid *changed = apus_ctl_graph_take_changed(reader);
+	struct apus_dp_writer_match *out = snapshot->match;
+
+	for (uint32_t i = 0; i < count; i++)
+		out[i].guid = changed[i];
+	qsort(out, count, sizeof(*out), by_guid);
+	for (uint32_t i = 0; i < count; i++)
+		if (i + 1 == count || !apus_guid_equal(&out[i].guid, &out[i + 1].guid))
+			out[snapshot->match_count++].guid = out[i].guid;
+	for (uint32_t i = 0; i < snapshot->match_count; i++) {
+		const struct apus_ctl_endpoint *writer =
+			apus_ctl_graph_endpoint(p->graph, &out[i].guid);
+		const struct apus_ctl_match *m =
+			writer ? apus_ctl_graph_match(p->graph, writer, reader) : NULL;
+
+		if (m)
+			(void)fill_writer(p, reader, m, &out[i]);
+	}
+}
+
+static bool publish_reader(struct apus_ctl_publisher *p, struct apus_ctl_endpoint *e,
+			   uint32_t dirty)
 {
 	struct published *s = &p->published[e->own->idx];
 	struct apus_dp_reader_snapshot *snapshot;
-	struct apus_ctl_match *m = NULL;
 	struct generation *g, *old = s->current;
+	/* Relaxed: pairs with apus_dp_reader_adopt(). An old value only costs a whole snapshot. */
+	const bool is_partial = old && (dirty & NEWS) == APUS_CTL_DIRTY_WRITERS &&
+				atomic_load_explicit(&e->own->local.reader_port->applied,
+						     memory_order_relaxed) == s->number;
+	const uint32_t count = is_partial ? e->own->changed_count : e->match_count;
 	uint64_t epoch;
 
-	g = new_generation(p, e, sizeof(*snapshot) + e->match_count * sizeof(snapshot->match[0]),
+	g = new_generation(p, e, sizeof(*snapshot) + count * sizeof(snapshot->match[0]),
 			   s->filter ? 1 : 0);
 	if (!g)
 		return false;
@@ -851,7 +894,7 @@ static bool publish_reader(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 	snapshot->generation = ++s->number;
 	snapshot->filter_generation = s->filter_generation;
 	snapshot->published = apus_mono_now();
-	snapshot->parted = (uint32_t)e->own->parted;
+	snapshot->parted = e->own->parted;
 	if (s->filter) {
 		snapshot->filter = s->filter->predicate;
 		if (e->record->filter.present)
@@ -860,10 +903,11 @@ static bool publish_reader(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 							    snapshot->filter_signature);
 		filters_of(g)[g->filter_count++] = apus_ctl_filter_pool_hold(s->filter);
 	}
-	while ((m = apus_ctl_graph_next_match(p->graph, e, m)))
-		snapshot->match_count +=
-			fill_writer(p, e, m, &snapshot->match[snapshot->match_count]);
-	qsort(snapshot->match, snapshot->match_count, sizeof(snapshot->match[0]), by_guid);
+	snapshot->is_partial = is_partial;
+	if (is_partial)
+		fill_changed_writers(p, e, snapshot);
+	else
+		fill_all_writers(p, e, snapshot);
 	s->current = g;
 	apus_dp_reader_publish(p->config.epoch, e->own->local.reader_port, snapshot, &epoch);
 	retire(p, old, epoch);
@@ -873,7 +917,7 @@ static bool publish_reader(struct apus_ctl_publisher *p, struct apus_ctl_endpoin
 /* ---- turns -------------------------------------------------------------------------------------- */
 
 /* Publishes one endpoint; false if it has to wait for a reclaim (or for memory). */
-static bool publish(struct apus_ctl_publisher *p, struct apus_ctl_endpoint *e)
+static bool publish(struct apus_ctl_publisher *p, struct apus_ctl_endpoint *e, uint32_t dirty)
 {
 	const struct published *s = &p->published[e->own->idx];
 	bool has_port = e->is_writer ? e->own->local.writer_port != NULL
@@ -885,7 +929,7 @@ static bool publish(struct apus_ctl_publisher *p, struct apus_ctl_endpoint *e)
 	if (!s->current && !s->filter_generation && e->match_count == 0)
 		return true;
 	if (s->retired >= p->config.generations ||
-	    !(e->is_writer ? publish_writer(p, e) : publish_reader(p, e)))
+	    !(e->is_writer ? publish_writer(p, e) : publish_reader(p, e, dirty)))
 		return false;
 	apus_counter_add(&p->counters.published, 1);
 	return true;
@@ -920,7 +964,7 @@ static uint32_t publish_news(struct apus_ctl_publisher *p, struct apus_ctl_endpo
 			*due = later;
 		return APUS_CTL_DIRTY_FILTERS;
 	}
-	if (!publish(p, e))
+	if (!publish(p, e, dirty))
 		return APUS_CTL_DIRTY_MATCHES;
 	if (now.ns != INT64_MAX)
 		p->published[e->own->idx].at = now;
@@ -941,7 +985,9 @@ uint32_t apus_ctl_publisher_turn_at(struct apus_ctl_publisher *p, struct apus_mo
 			p->put_off[put_off].endpoint = e->idx;
 			p->put_off[put_off++].dirty = waits;
 			deferred += waits == APUS_CTL_DIRTY_MATCHES;
-			dirty &= waits == APUS_CTL_DIRTY_MATCHES ? ~NEWS : ~0u;
+			/* Readers that have left show in the status at once. */
+			dirty = (dirty & ~NEWS) |
+				(waits == APUS_CTL_DIRTY_FILTERS ? APUS_CTL_DIRTY_STATUS : 0);
 		}
 		if (dirty && p->config.published)
 			p->config.published(p->config.user, e, dirty);

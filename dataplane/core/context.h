@@ -150,6 +150,7 @@ struct apus_dp_pulse {
 struct apus_dp_upcalls {
 	/* From a reader to a writer of the same worker; writer/writer.h and order.h describe them. */
 	void (*retry_local)(struct apus_dp_writer *writer, struct apus_mono now);
+	bool (*has_backlog)(const struct apus_dp_writer *writer); /* retry_local may have work */
 	void (*refilter)(struct apus_dp_writer *writer, const struct apus_dp_reader *reader);
 	apus_seq (*passed_locally)(struct apus_dp_writer *writer,
 				   const struct apus_dp_reader *reader);

@@ -52,13 +52,10 @@ void apus_dp_registry_add(struct apus_dp_registry *registry, struct apus_eid eid
 	registry->at[i] = (struct apus_dp_registry_entry){eid, endpoint};
 }
 
-void apus_dp_registry_remove(struct apus_dp_registry *registry, const void *endpoint)
+void apus_dp_registry_remove(struct apus_dp_registry *registry, struct apus_eid eid)
 {
-	uint32_t i = registry->count - 1;
+	const uint32_t i = upper_bound(registry, eid) - 1;
 
-	/* A participant deletes its newest endpoints first. */
-	while (registry->at[i].endpoint != endpoint)
-		i--;
 	memmove(&registry->at[i], &registry->at[i + 1],
 		(--registry->count - i) * sizeof(*registry->at));
 }

@@ -25,6 +25,6 @@ void *apus_dp_registry_find(const struct apus_dp_registry *registry, struct apus
 /** Adds an endpoint. The registry must have room. */
 void apus_dp_registry_add(struct apus_dp_registry *registry, struct apus_eid eid, void *endpoint);
 /** Removes an endpoint. The registry must hold it. */
-void apus_dp_registry_remove(struct apus_dp_registry *registry, const void *endpoint);
+void apus_dp_registry_remove(struct apus_dp_registry *registry, struct apus_eid eid);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A reader applies a new snapshot. It merges its matches with those of the snapshot (both are sorted
- * by GUID), and tests the samples that it has against a new filter.
+ * by GUID), or looks up those of a partial snapshot. It also tests the samples that it has against a new filter.
  */
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/group.h"
@@ -38,13 +38,17 @@ static void end_match(struct apus_dp_reader_state *s, bool has_parted, struct ap
 	r->spent_count %= UINT32_C(1) << 30; /* counts are signed: leave a new match room */
 	apus_dp_group_unmatch(s, now);
 	s->match_id = 0;
+	if (s->slot < r->free_slot)
+		r->free_slot = s->slot;
 	apus_dp_reader_sweep_fragments(s);
 	if (s->net.ack_queued)
 		APUS_LIST_REMOVE(r->worker->ack_list, s, ack_next);
 	r->worker->other_matches--;
 	r->room.promised -= s->promised;
 	apus_dp_wheel_cancel(&r->worker->wheel, &s->net.timer);
-	APUS_LIST_REMOVE(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
+	*s->chain_link = s->chain_next;
+	if (s->chain_next)
+		s->chain_next->chain_link = s->chain_link;
 	if (!r->config.sink)
 		apus_dp_inbox_unmatch(&r->inbox, s->slot, now);
 }
@@ -79,7 +83,10 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	s->net.tallies.matched = published;
 	s->net.spooled_from = r->spooled_from;
 	apus_dp_outage_resume(s, m);
-	APUS_LIST_PUSH(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next);
+	s->chain_link = apus_dp_writer_bucket(r->worker, &s->guid);
+	APUS_LIST_PUSH(*s->chain_link, s, chain_next);
+	if (s->chain_next)
+		s->chain_next->chain_link = &s->chain_next;
 	r->worker->other_matches++;
 	return s;
 }
@@ -128,55 +135,95 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	return is_changed;
 }
 
-/* Matches end first, so that their places are free for the new ones. The same writer in another
- * match begins afresh. The matches that end in one snapshot are taken to have the same cause. */
-static void end_matches(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap,
-			struct apus_mono now)
+/* The matches that end in one snapshot are taken to have the same cause. */
+static void remove_match(struct apus_dp_reader *r, uint32_t idx,
+			 const struct apus_dp_reader_snapshot *snap, struct apus_mono now)
 {
-	const bool has_parted = snap->parted != r->parted;
+	struct apus_dp_reader_state **at = &r->matches[idx];
 
-	r->parted = snap->parted;
-	for (uint32_t i = 0, k = 0; i < r->match_count;) {
-		struct apus_dp_reader_state **at = &r->matches[i];
-
-		while (k < snap->match_count &&
-		       apus_guid_compare(&snap->match[k].guid, &(*at)->guid) < 0)
-			k++;
-		if (k < snap->match_count && snap->match[k].match_id == (*at)->match_id) {
-			i++;
-		} else {
-			end_match(*at, has_parted, now);
-			memmove(at, at + 1, (--r->match_count - i) * sizeof(*at));
-		}
-	}
+	end_match(*at, snap->parted != r->parted, now);
+	memmove(at, at + 1, (--r->match_count - idx) * sizeof(*at));
 }
 
-/* Returns true if a strength has changed. Sets *has_new_local if a writer of this worker is new. */
-static bool merge(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap,
-		  bool *has_new_local, struct apus_mono now)
+/* What the matches of a snapshot have changed. */
+struct outcome {
+	bool has_new_strength;
+	bool has_waiting_local; /* a new writer of this worker may have samples for the reader */
+	bool has_refused;
+};
+
+/* Refreshes or begins the match that belongs at `idx`. Returns NULL if there is no room for it. */
+static struct apus_dp_reader_state *put_match(struct apus_dp_reader *r, uint32_t idx,
+					      const struct apus_dp_writer_match *m,
+					      struct apus_mono published, struct outcome *o,
+					      struct apus_mono now)
 {
-	bool is_changed = false;
+	struct apus_dp_reader_state *s, **at = &r->matches[idx];
 
-	end_matches(r, snap, now);
-	apus_dp_reader_reserve_matches(r, snap->match_count);
-	for (uint32_t i = 0, k = 0; k < snap->match_count; k++) {
-		const struct apus_dp_writer_match *m = &snap->match[k];
-		struct apus_dp_reader_state *s, **at = &r->matches[i];
-
-		if (i < r->match_count && (*at)->match_id == m->match_id) {
-			is_changed |= refresh_match(r->matches[i++], m, now);
-		} else if ((s = begin_match(r, m, snap->published))) {
-			(void)refresh_match(s, m, now);
-			apus_dp_order_match(s);
-			memmove(at + 1, at, (r->match_count++ - i) * sizeof(*at));
-			r->matches[i++] = s;
-			*has_new_local |= s->local;
-			/* A reliable writer elsewhere may be waiting for the first ACKNACK. */
-			if (s->reliable && !s->local && !s->shm)
-				apus_dp_reader_timer(&s->net.timer, now);
-		}
+	if (idx < r->match_count && (*at)->match_id == m->match_id) {
+		o->has_new_strength |= refresh_match(*at, m, now);
+		return *at;
 	}
-	return is_changed;
+	s = begin_match(r, m, published);
+	o->has_refused |= !s;
+	if (!s)
+		return NULL;
+	(void)refresh_match(s, m, now);
+	apus_dp_order_match(s);
+	memmove(at + 1, at, (r->match_count++ - idx) * sizeof(*at));
+	*at = s;
+	o->has_waiting_local |= s->local && r->worker->upcalls->has_backlog(
+						    apus_dp_worker_writer(r->worker, s->eid));
+	/* A reliable writer elsewhere may be waiting for the first ACKNACK. */
+	if (s->reliable && !s->local && !s->shm)
+		apus_dp_reader_timer(&s->net.timer, now);
+	return s;
+}
+
+/* Matches end first, so that their places are free for the new ones. The same writer in another
+ * match begins afresh. */
+static void merge(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap,
+		  struct outcome *o, struct apus_mono now)
+{
+	for (uint32_t i = 0, k = 0; i < r->match_count;) {
+		while (k < snap->match_count &&
+		       apus_guid_compare(&snap->match[k].guid, &r->matches[i]->guid) < 0)
+			k++;
+		if (k < snap->match_count && snap->match[k].match_id == r->matches[i]->match_id)
+			i++;
+		else
+			remove_match(r, i, snap, now);
+	}
+	apus_dp_reader_reserve_matches(r, snap->match_count);
+	for (uint32_t i = 0, k = 0; k < snap->match_count; k++)
+		i += put_match(r, i, &snap->match[k], snap->published, o, now) != NULL;
+}
+
+/* The same for a partial snapshot, without a visit to the other matches. */
+static void patch(struct apus_dp_reader *r, const struct apus_dp_reader_snapshot *snap,
+		  struct outcome *o, struct apus_mono now)
+{
+	const struct apus_dp_writer_match *const end = snap->match + snap->match_count;
+	uint32_t new_count = 0, idx;
+
+	for (const struct apus_dp_writer_match *m = snap->match; m < end; m++) {
+		const struct apus_dp_reader_state *s = apus_dp_reader_search(r, &m->guid, &idx);
+
+		if (s && s->match_id == m->match_id)
+			continue;
+		if (s)
+			remove_match(r, idx, snap, now);
+		new_count += m->match_id != 0;
+	}
+	apus_dp_reader_reserve_matches(r, r->match_count + new_count);
+	for (const struct apus_dp_writer_match *m = snap->match; m < end; m++) {
+		const struct apus_dp_reader_state *s;
+
+		(void)apus_dp_reader_search(r, &m->guid, &idx);
+		s = m->match_id ? put_match(r, idx, m, snap->published, o, now) : NULL;
+		if (s && s->local && r->inbox.filter)
+			r->worker->upcalls->refilter(apus_dp_worker_writer(r->worker, s->eid), r);
+	}
 }
 
 /* ---- the filter ----------------------------------------------------------------------------- */
@@ -226,22 +273,31 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 {
 	/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). */
 	const struct apus_dp_reader_snapshot *snap = atomic_load(&reader->port.snapshot);
-	bool has_new_filter, has_new_strength, has_new_local = false;
+	struct outcome o = {0};
+	bool has_new_filter;
 
 	if (!snap || snap->generation == reader->adopted_generation)
 		return;
 	if (apus_dp_subscriber_is_ordered(reader->config.subscriber))
 		adopt_group_filters(reader);
-	adopt_filter(reader, snap);
+	if (!snap->is_partial)
+		adopt_filter(reader, snap);
 	has_new_filter = reader->has_new_filter;
 	reader->has_new_filter = false;
 	if (has_new_filter && reader->inbox.watch_list)
 		apus_dp_inbox_post(&reader->inbox,
 				   (struct apus_dp_event){APUS_DP_EVENT_UNWATCH, .at = now});
-	has_new_strength = merge(reader, snap, &has_new_local, now);
+	if (snap->is_partial)
+		patch(reader, snap, &o, now);
+	else
+		merge(reader, snap, &o, now);
+	reader->parted = snap->parted;
 	apus_dp_durable_adopt(reader, now);
 	reader->adopted_generation = snap->generation;
-	if (has_new_filter || reader->inbox.filter)
+	/* Relaxed: pairs with publish_reader(), which reads nothing else of the reader. */
+	atomic_store_explicit(&reader->port.applied, o.has_refused ? 0 : snap->generation,
+			      memory_order_relaxed);
+	if (has_new_filter || (reader->inbox.filter && !snap->is_partial))
 		apus_dp_reader_count_skipped(reader);
 	apus_counter_add(&reader->worker->counters.adoptions, 1);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
@@ -249,7 +305,7 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 	if (!reader->config.sink) {
 		/* Another value may be the current one now
 		 * (a_writer_that_becomes_the_strongest_shows_its_last_value). */
-		if ((has_new_filter || has_new_strength) && reader->inbox.options.last_value)
+		if ((has_new_filter || o.has_new_strength) && reader->inbox.options.last_value)
 			apus_dp_inbox_post(
 				&reader->inbox,
 				(struct apus_dp_event){APUS_DP_EVENT_RESTORE, .at = now});
@@ -261,8 +317,8 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 	 * knew the match (a_new_local_writer_is_asked_for_its_history). The writers are asked when
 	 * all readers have applied their snapshots, because a writer visits other readers, too,
 	 * whose previous filters may be freed already. */
-	reader->room.any_refused |= has_new_local;
-	if (has_new_filter || has_new_local)
+	reader->room.any_refused |= o.has_waiting_local;
+	if (has_new_filter || o.has_waiting_local)
 		APUS_LIST_PUSH(reader->worker->ask_first, reader, room.ask_next);
 }
 

@@ -34,7 +34,8 @@ bool apus_dp_reader_local(struct apus_dp_reader_state *s, const struct apus_dp_e
 }
 
 /* A sample that is too large is lost whatever the filter says. Sets count every sequence number. */
-bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t match_id,
+bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader,
+				   const struct apus_guid *writer, uint64_t match_id,
 				   uint64_t filter_generation, uint32_t payload_bytes_max)
 {
 	const struct apus_dp_inbox *inbox = &reader->inbox;
@@ -42,7 +43,7 @@ bool apus_dp_reader_may_be_skipped(const struct apus_dp_reader *reader, uint64_t
 	return inbox->filter && inbox->filter_generation == filter_generation && !inbox->sets &&
 	       !inbox->options.last_value && !reader->durable.resumes &&
 	       reader->config.payload_bytes_max >= payload_bytes_max &&
-	       apus_dp_reader_find_match(reader, match_id);
+	       apus_dp_reader_find_match(reader, writer, match_id);
 }
 
 bool apus_dp_reader_rejects(const struct apus_dp_reader *reader, const uint8_t *payload,

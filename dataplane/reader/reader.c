@@ -308,12 +308,33 @@ void apus_dp_reader_reserve_matches(struct apus_dp_reader *r, uint32_t count)
 		r->match_capacity = n;
 }
 
+struct apus_dp_reader_state *apus_dp_reader_search(const struct apus_dp_reader *r,
+						   const struct apus_guid *writer,
+						   uint32_t *idx_out)
+{
+	uint32_t low = 0, high = r->match_count;
+
+	while (low < high) {
+		const uint32_t mid = (low + high) / 2;
+
+		if (apus_guid_compare(&r->matches[mid]->guid, writer) < 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	*idx_out = low;
+	return low < r->match_count && apus_guid_equal(&r->matches[low]->guid, writer)
+		       ? r->matches[low]
+		       : NULL;
+}
+
 struct apus_dp_reader_state *apus_dp_reader_new_state(struct apus_dp_reader *r)
 {
-	uint32_t slot = 0;
+	uint32_t slot = r->free_slot;
 
 	while (slot < r->states_used && r->states[slot]->match_id)
 		slot++;
+	r->free_slot = slot;
 	if (slot == r->states_used) {
 		if (slot == r->match_capacity ||
 		    !(r->states[slot] = apus_dp_free_list_get(&r->state_pool)))

@@ -194,10 +194,10 @@ int apus_dp_replay_expect_groups(struct apus_dp_worker *worker)
 bool apus_dp_replay_mark(struct apus_dp_worker *worker, const struct apus_guid *writer,
 			 struct apus_eid reader)
 {
-	struct apus_dp_reader_state *s = *apus_dp_writer_bucket(worker, writer);
+	const struct apus_dp_reader *r = apus_dp_worker_reader(worker, reader);
+	uint32_t idx;
+	struct apus_dp_reader_state *s = r ? apus_dp_reader_search(r, writer, &idx) : NULL;
 
-	while (s && (s->reader->eid.value != reader.value || !apus_guid_equal(&s->guid, writer)))
-		s = s->chain_next;
 	if (!s || s->local || s->shm)
 		return false;
 	s->net.is_sifted = true;

@@ -13,10 +13,11 @@
 #define NONE APUS_SHM_NO_SLOT
 
 /* A best-effort reader loses what it refuses, unless it has yet to apply the snapshot with the match. */
-static bool deliver(struct apus_dp_writer_state *s, const struct apus_dp_entry *e,
-		    const struct apus_dp_marks *marks, bool has_passed, struct apus_mono now)
+static bool deliver(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+		    const struct apus_dp_entry *e, const struct apus_dp_marks *marks,
+		    bool has_passed, struct apus_mono now)
 {
-	struct apus_dp_reader_state *end = apus_dp_writer_local_end(s);
+	struct apus_dp_reader_state *end = apus_dp_writer_local_end(w, s);
 
 	if (e->marked)
 		marks = apus_dp_cache_marks(e);
@@ -55,7 +56,7 @@ void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destina
 	if (s->host.behind || !s->host.local)
 		return;
 	apus_dp_writer_skip_to(s, e->seq - 1);
-	if (deliver(s, e, NULL, d->filtered && e->evaluated && !e->unsure, now))
+	if (deliver(w, s, e, NULL, d->filtered && e->evaluated && !e->unsure, now))
 		apus_counter_add(&w->counters.express, 1);
 	else
 		apus_dp_writer_fall_behind(w, s, e->seq);
@@ -92,13 +93,13 @@ static bool give(struct apus_dp_writer *w, struct apus_dp_writer_state *s, uint3
 	struct apus_dp_reader_state *end;
 
 	if (s->host.local && apus_dp_reader_shares(s->host.local, now) &&
-	    (end = apus_dp_writer_local_end(s)) && apus_dp_reader_ration(end, now) == 0)
+	    (end = apus_dp_writer_local_end(w, s)) && apus_dp_reader_ration(end, now) == 0)
 		return false;
 	if (s->host.shm && e->seq > s->cursor + 1)
 		s->host.shm->has_hole = true;
 	if ((m || !apus_dp_writer_is_rejected(w, slot, s->idx)) &&
 	    !(s->host.shm ? apus_dp_writer_push(w, s, m ? NONE : slot, e->seq)
-			  : deliver(s, e, m ? &m->marks : NULL, false, now)))
+			  : deliver(w, s, e, m ? &m->marks : NULL, false, now)))
 		return false;
 	s->cursor = e->seq;
 	return true;
@@ -166,8 +167,8 @@ static void count_lost(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	else if (s->host.local && e->kind == APUS_ALIVE &&
 		 apus_dp_reader_rejects(s->host.local, e->payload, e->payload_bytes))
 		apus_dp_reader_skipped(s->host.local, 1);
-	else if (apus_dp_writer_local_end(s) && !apus_dp_writer_is_rejected(w, slot, s->idx))
-		apus_dp_reader_lost_local(apus_dp_writer_local_end(s));
+	else if (apus_dp_writer_local_end(w, s) && !apus_dp_writer_is_rejected(w, slot, s->idx))
+		apus_dp_reader_lost_local(apus_dp_writer_local_end(w, s));
 }
 
 void apus_dp_writer_drop(struct apus_dp_writer *w, uint32_t slot)
@@ -223,8 +224,8 @@ bool apus_dp_writer_may_index(const struct apus_dp_writer *w, const struct apus_
 {
 	return w->filtering.index && d->state->host.local && d->local_generation &&
 	       !w->config.directed &&
-	       apus_dp_reader_may_be_skipped(d->state->host.local, d->state->match_id,
-					     d->local_generation,
+	       apus_dp_reader_may_be_skipped(d->state->host.local, &w->config.guid,
+					     d->state->match_id, d->local_generation,
 					     w->config.cache.payload_bytes_max);
 }
 

@@ -61,9 +61,11 @@ static inline void apus_dp_writer_continue(struct apus_dp_writer *w)
 
 /** The reader's end of a local match; NULL for another route, or until the reader knows the match. */
 static inline struct apus_dp_reader_state *
-apus_dp_writer_local_end(const struct apus_dp_writer_state *s)
+apus_dp_writer_local_end(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
-	return s->host.local ? apus_dp_reader_find_match(s->host.local, s->match_id) : NULL;
+	return s->host.local
+		       ? apus_dp_reader_find_match(s->host.local, &w->config.guid, s->match_id)
+		       : NULL;
 }
 /** Hands a new sample to a local reader. The reader falls behind if it has no room. */
 void apus_dp_writer_offer(struct apus_dp_writer *w, const struct apus_dp_destination *d,

@@ -228,13 +228,18 @@ bool apus_ctl_domain_shm_is_pending(const struct apus_participant *p,
 	       p->shm->matches[match->idx].counted_id != match->id;
 }
 
-uint32_t apus_ctl_domain_shm_unsettled(const struct apus_participant *p,
-				       const struct apus_ctl_endpoint *e)
+void apus_ctl_shm_recount(struct apus_participant *p, const struct apus_ctl_match *match)
 {
-	const struct apus_ctl_match *m = NULL;
-	uint32_t count = 0;
+	struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
+	const uint32_t ends[] = {match->writer, match->reader};
 
-	while (p->shm && !e->is_builtin && (m = apus_ctl_graph_next_match(p->graph, e, m)))
-		count += apus_ctl_domain_shm_is_pending(p, m);
-	return count;
+	if (m->is_unrouted == apus_ctl_domain_shm_is_pending(p, match))
+		return;
+	m->is_unrouted = !m->is_unrouted;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(ends); i++) {
+		struct apus_ctl_own *own = apus_ctl_graph_endpoint_at(p->graph, ends[i])->own;
+
+		if (own)
+			own->unrouted_count += m->is_unrouted ? 1 : UINT32_MAX;
+	}
 }

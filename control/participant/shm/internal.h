@@ -123,9 +123,14 @@ struct apus_ctl_shm_connection {
 
 enum apus_ctl_shm_state { APUS_CTL_SHM_WAITING, APUS_CTL_SHM_OFFERED, APUS_CTL_SHM_READY };
 
+/* What routes are found by; see routes.c. */
+enum apus_ctl_shm_index { APUS_CTL_SHM_BY_WRITER, APUS_CTL_SHM_BY_PAIR, APUS_CTL_SHM_INDEXES };
+
 /* A match, or an offer for one that we do not know yet. */
 struct apus_ctl_shm_route {
-	struct apus_ctl_shm_route *next, **link, *chain_next; /* routes.c */
+	struct apus_ctl_shm_route *next, **link; /* routes.c */
+	struct apus_ctl_shm_route *older[APUS_CTL_SHM_INDEXES], *newer[APUS_CTL_SHM_INDEXES];
+	struct apus_ctl_shm_route *ended_next, **ended_link;
 	struct apus_ctl_shm_peer *peer;
 	struct apus_guid writer, reader;
 	uint64_t match_id; /* 0: not known yet */
@@ -176,6 +181,7 @@ struct apus_ctl_shm_match {
 	uint64_t counted_id;  /* the matched status includes it */
 	uint64_t promised_id; /* it has been idle */
 	bool is_idle;         /* it is promised, and has no route yet */
+	bool is_unrouted;     /* it is in the unrouted_count of its local endpoints */
 	uint8_t why;          /* enum apus_shm_reason, of that match */
 };
 
@@ -196,14 +202,13 @@ struct apus_ctl_shm {
 	struct apus_ctl_shm_peer
 		own; /* of routes between our workers; not among them, never spoken to */
 	struct apus_ctl_shm_connection *connections;
-	struct apus_ctl_shm_route *routes;
-	void *by_writer; /* routes.c */
+	struct apus_ctl_shm_route *routes, *ended_routes; /* all; those that have ended */
+	void *trees[APUS_CTL_SHM_INDEXES];                /* routes.c */
 	uint32_t peer_count, connection_count, route_count, route_max, queued_count;
 	uint32_t bitmap_counts[APUS_CTL_CORES_MAX]; /* by worker */
 	struct apus_budget *budget; /* pays for routes; NULL: shm.matches is declared */
 	bool for_group;             /* other users may connect */
 	bool fell_back;             /* a match went to the network, and no NONE could be sent */
-	bool has_ended_routes;
 	_Atomic bool has_used_readers;
 	struct apus_mono scan_due;  /* the routes are not all visited again before this */
 	struct apus_mono peers_due; /* no peer needs serving before this; 0 after a change */
@@ -270,6 +275,13 @@ void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route
 struct apus_ctl_shm_route *apus_ctl_shm_next_route(const struct apus_ctl_shm *s,
 						   const struct apus_guid *writer,
 						   const struct apus_ctl_shm_route *after);
+/** Iterates the routes from a writer to one reader likewise. */
+struct apus_ctl_shm_route *apus_ctl_shm_next_of_pair(const struct apus_ctl_shm *s,
+						     const struct apus_guid *writer,
+						     const struct apus_guid *reader,
+						     const struct apus_ctl_shm_route *after);
+/** Marks a route as ended, unless it is. */
+void apus_ctl_shm_mark_ended(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r);
 
 /* ---- shm/memory.c --------------------------------------------------------------------------- */
 
@@ -319,6 +331,8 @@ bool apus_ctl_shm_stays_idle(struct apus_participant *p, const struct apus_ctl_m
 /** A match has a route now; a match has ended. */
 void apus_ctl_shm_end_idle(struct apus_participant *p, const struct apus_ctl_match *match);
 void apus_ctl_shm_end_promise(struct apus_participant *p, const struct apus_ctl_match *match);
+/** Follows a change of a match's pending_id or counted_id. */
+void apus_ctl_shm_recount(struct apus_participant *p, const struct apus_ctl_match *match);
 /** These start the set-up of idle matches: of an endpoint (NULL and remote ones are ignored), of
  *  the readers of a peer's writers, and of the readers that have been initialised. */
 void apus_ctl_shm_start_endpoint(struct apus_participant *p, struct apus_ctl_endpoint *e);

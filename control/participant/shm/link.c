@@ -490,7 +490,7 @@ static void lose(struct apus_participant *p, struct apus_ctl_shm_peer *peer)
 		r->let_go = true;
 		/* An offer whose writer's process has gone before we knew of the match. */
 		if (r->match_id == 0 && !r->is_writer)
-			r->ended = p->shm->has_ended_routes = true;
+			apus_ctl_shm_mark_ended(p->shm, r);
 	}
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The table of routes, and what limits it. Every question about a route names its writer, so routes
- * are found by the writer's GUID. A tsearch() tree holds the newest route of each writer, and that
- * route leads to the others.
+ * The table of routes, and what limits it. Routes are found by the GUID of their writer, or by those of
+ * writer and reader. For each of the two, a tsearch() tree holds the newest route of a key, and that
+ * route leads to the older ones.
  */
 #include "base/fresh.h"
 #include "control/participant/shm/internal.h"
@@ -43,11 +43,25 @@ void apus_ctl_shm_open_routes(struct apus_participant *p)
 	}
 }
 
-/* A key of the tree points to the field `writer` of a route. */
+/* A key of a tree points to the field `writer` of a route. */
+_Static_assert(offsetof(struct apus_ctl_shm_route, reader) ==
+		       offsetof(struct apus_ctl_shm_route, writer) + sizeof(struct apus_guid),
+	       "a pair is one key");
+
 static int compare_writers(const void *a, const void *b)
 {
 	return memcmp(a, b, sizeof(struct apus_guid));
 }
+
+static int compare_pairs(const void *a, const void *b)
+{
+	return memcmp(a, b, 2 * sizeof(struct apus_guid));
+}
+
+static int (*const compare[APUS_CTL_SHM_INDEXES])(const void *, const void *) = {
+	[APUS_CTL_SHM_BY_WRITER] = compare_writers,
+	[APUS_CTL_SHM_BY_PAIR] = compare_pairs,
+};
 
 static struct apus_ctl_shm_route *route_of(void *key)
 {
@@ -55,32 +69,42 @@ static struct apus_ctl_shm_route *route_of(void *key)
 }
 
 /* Returns false without memory. */
-static bool enter(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r,
-		  const struct apus_guid *writer)
+static bool enter(struct apus_ctl_shm *s, enum apus_ctl_shm_index by, struct apus_ctl_shm_route *r)
 {
-	void **key;
+	void **key = tsearch(&r->writer, &s->trees[by], compare[by]);
 
-	r->writer = *writer;
-	key = tsearch(&r->writer, &s->by_writer, compare_writers);
 	if (key && *key != &r->writer) {
-		r->chain_next = route_of(*key);
+		r->older[by] = route_of(*key);
+		r->older[by]->newer[by] = r;
 		*key = &r->writer;
 	}
 	return key != NULL;
 }
 
-static void leave(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
+static void leave(struct apus_ctl_shm *s, enum apus_ctl_shm_index by, struct apus_ctl_shm_route *r)
 {
-	void **key = tfind(&r->writer, &s->by_writer, compare_writers);
-	struct apus_ctl_shm_route *first = route_of(*key), **link = &first;
-
-	while (*link != r)
-		link = &(*link)->chain_next;
-	*link = r->chain_next;
-	if (first)
-		*key = &first->writer;
+	if (r->older[by])
+		r->older[by]->newer[by] = r->newer[by];
+	if (r->newer[by])
+		r->newer[by]->older[by] = r->older[by];
+	else if (r->older[by])
+		*(void **)tfind(&r->writer, &s->trees[by], compare[by]) = &r->older[by]->writer;
 	else
-		tdelete(&r->writer, &s->by_writer, compare_writers);
+		tdelete(&r->writer, &s->trees[by], compare[by]);
+}
+
+/* Returns false without memory. */
+static bool enter_all(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r,
+		      const struct apus_guid *writer, const struct apus_guid *reader)
+{
+	r->writer = *writer;
+	r->reader = *reader;
+	if (!enter(s, APUS_CTL_SHM_BY_WRITER, r))
+		return false;
+	if (enter(s, APUS_CTL_SHM_BY_PAIR, r))
+		return true;
+	leave(s, APUS_CTL_SHM_BY_WRITER, r);
+	return false;
 }
 
 struct apus_ctl_shm_route *apus_ctl_shm_add_route(struct apus_ctl_shm *s,
@@ -97,14 +121,13 @@ struct apus_ctl_shm_route *apus_ctl_shm_add_route(struct apus_ctl_shm *s,
 	if (!apus_budget_charge(s->budget, ROUTE_BYTES))
 		return NULL;
 	r = apus_alloc_lines(sizeof(*r));
-	if (!r || !enter(s, r, writer)) {
+	if (!r || !enter_all(s, r, writer, reader)) {
 		free(r);
 		apus_budget_refund(s->budget, ROUTE_BYTES);
 		return NULL;
 	}
 	s->route_count++;
 	r->peer = peer;
-	r->reader = *reader;
 	r->next = s->routes;
 	r->link = &s->routes;
 	if (r->next)
@@ -119,7 +142,12 @@ void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route
 	apus_ctl_shm_dequeue(s, r);
 	if (r->match_id && s->matches[r->match_idx].route == r)
 		s->matches[r->match_idx].route = NULL;
-	leave(s, r);
+	leave(s, APUS_CTL_SHM_BY_WRITER, r);
+	leave(s, APUS_CTL_SHM_BY_PAIR, r);
+	if (r->ended)
+		*r->ended_link = r->ended_next;
+	if (r->ended_next)
+		r->ended_next->ended_link = r->ended_link;
 	*r->link = r->next;
 	if (r->next)
 		r->next->link = r->link;
@@ -129,14 +157,40 @@ void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route
 	free(r);
 }
 
+void apus_ctl_shm_mark_ended(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
+{
+	if (r->ended)
+		return;
+	r->ended = true;
+	r->ended_next = s->ended_routes;
+	r->ended_link = &s->ended_routes;
+	if (r->ended_next)
+		r->ended_next->ended_link = &r->ended_next;
+	s->ended_routes = r;
+}
+
+static struct apus_ctl_shm_route *newest(const struct apus_ctl_shm *s, enum apus_ctl_shm_index by,
+					 const struct apus_guid *guids)
+{
+	void **key = tfind(guids, &s->trees[by], compare[by]);
+
+	return key ? route_of(*key) : NULL;
+}
+
 struct apus_ctl_shm_route *apus_ctl_shm_next_route(const struct apus_ctl_shm *s,
 						   const struct apus_guid *writer,
 						   const struct apus_ctl_shm_route *after)
 {
-	void **key;
+	return after ? after->older[APUS_CTL_SHM_BY_WRITER]
+		     : newest(s, APUS_CTL_SHM_BY_WRITER, writer);
+}
 
-	if (after)
-		return after->chain_next;
-	key = tfind(writer, &s->by_writer, compare_writers);
-	return key ? route_of(*key) : NULL;
+struct apus_ctl_shm_route *apus_ctl_shm_next_of_pair(const struct apus_ctl_shm *s,
+						     const struct apus_guid *writer,
+						     const struct apus_guid *reader,
+						     const struct apus_ctl_shm_route *after)
+{
+	const struct apus_guid pair[] = {*writer, *reader};
+
+	return after ? after->older[APUS_CTL_SHM_BY_PAIR] : newest(s, APUS_CTL_SHM_BY_PAIR, pair);
 }

@@ -56,13 +56,14 @@ static struct apus_ctl_shm_route *route_of(const struct apus_participant *p,
 					   const struct apus_ctl_match *match, bool is_writer)
 {
 	const struct apus_guid *writer = &apus_ctl_graph_endpoint_at(p->graph, match->writer)->guid;
+	const struct apus_guid *reader = &apus_ctl_graph_endpoint_at(p->graph, match->reader)->guid;
 	struct apus_ctl_shm_route *r = p->shm->matches[match->idx].route;
 
 	if (r && serves(r, match, is_writer))
 		return r;
-	r = apus_ctl_shm_next_route(p->shm, writer, NULL);
+	r = apus_ctl_shm_next_of_pair(p->shm, writer, reader, NULL);
 	while (r && !serves(r, match, is_writer))
-		r = apus_ctl_shm_next_route(p->shm, writer, r);
+		r = apus_ctl_shm_next_of_pair(p->shm, writer, reader, r);
 	if (r) {
 		r->match_idx = match->idx;
 		p->shm->matches[match->idx].route = r;
@@ -77,7 +78,7 @@ static struct apus_ctl_shm_route *offered_route(const struct apus_ctl_shm *s,
 {
 	struct apus_ctl_shm_route *r = NULL;
 
-	while ((r = apus_ctl_shm_next_route(s, &m->writer, r)))
+	while ((r = apus_ctl_shm_next_of_pair(s, &m->writer, &m->reader, r)))
 		if (r->is_writer && r->offer == m->offer && r->peer == peer && !r->queued)
 			break;
 	return r;
@@ -85,17 +86,20 @@ static struct apus_ctl_shm_route *offered_route(const struct apus_ctl_shm *s,
 
 static void end_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route *r)
 {
-	r->ended = s->has_ended_routes = true;
+	apus_ctl_shm_mark_ended(s, r);
 	r->let_go |= r->queued != NULL;
 	apus_ctl_shm_dequeue(s, r);
 }
 
-static void mark_dirty(struct apus_participant *p, const struct apus_guid *guid)
+/* Marks our end of a route for publication. */
+static void mark_dirty(struct apus_participant *p, const struct apus_ctl_shm_route *r)
 {
-	struct apus_ctl_endpoint *e = apus_ctl_graph_endpoint(p->graph, guid);
+	struct apus_ctl_endpoint *e =
+		apus_ctl_graph_endpoint(p->graph, r->is_writer ? &r->writer : &r->reader);
 
 	if (e && e->is_local)
-		apus_ctl_graph_mark_dirty(p->graph, e, APUS_CTL_DIRTY_MATCHES);
+		apus_ctl_graph_mark_match(p->graph, e, r->is_writer ? &r->reader : &r->writer,
+					  APUS_CTL_DIRTY_MATCHES);
 }
 
 /* What the other side gives as its reason. */
@@ -156,7 +160,7 @@ static void give_up(struct apus_participant *p, struct apus_ctl_shm_route *r, in
 		apus_ctl_shm_count_fallback(p, match, why);
 	if (match && match->id == r->match_id) {
 		keep_network(p, match, why);
-		mark_dirty(p, r->is_writer ? &r->writer : &r->reader);
+		mark_dirty(p, r);
 	}
 	r->let_go = true;
 	if (r->is_early)
@@ -310,7 +314,7 @@ static bool connect_signals(struct apus_participant *p, struct apus_ctl_shm_rout
 	(void)apus_ctl_shm_use_bit(r, bitmap, m->ready_bit);
 	/* For early routes a new snapshot only ends the copies in the history, so one is enough. */
 	if (!r->is_early || !apus_dp_writer_may_be_refused(r->owner->dp))
-		mark_dirty(p, &r->writer);
+		mark_dirty(p, r);
 	if (r->is_early) {
 		apus_dp_shm_out_wake(&r->out); /* earlier signals have gone nowhere */
 		apus_dp_worker_notify(r->owner->worker);
@@ -419,8 +423,8 @@ static struct apus_ctl_shm_route *reader_route(const struct apus_ctl_shm *s,
 {
 	struct apus_ctl_shm_route *r = NULL;
 
-	while ((r = apus_ctl_shm_next_route(s, writer, r)))
-		if (!r->is_writer && !r->ended && apus_guid_equal(&r->reader, reader))
+	while ((r = apus_ctl_shm_next_of_pair(s, writer, reader, r)))
+		if (!r->is_writer && !r->ended)
 			break;
 	return r;
 }
@@ -529,7 +533,7 @@ void apus_ctl_shm_on_offer(struct apus_participant *p, struct apus_ctl_shm_peer 
 		why = accept_offer(p, r);
 	if (why == APUS_SHM_POSSIBLE) {
 		if (apus_ctl_shm_match_of(p, &m->writer, &m->reader))
-			mark_dirty(p, &r->reader);
+			mark_dirty(p, r);
 		return;
 	}
 	refuse(p, &refused, why);
@@ -664,6 +668,7 @@ static enum apus_ctl_route publish_as(struct apus_participant *p,
 		m->counted_id = match->id;
 		apus_ctl_shm_end_idle(p, match);
 	}
+	apus_ctl_shm_recount(p, match);
 	return route;
 }
 
@@ -712,6 +717,8 @@ void apus_ctl_domain_shm_ended(void *user, const struct apus_ctl_match *match)
 	struct apus_participant *p = user;
 
 	apus_ctl_shm_end_promise(p, match);
+	p->shm->matches[match->idx].pending_id = 0;
+	apus_ctl_shm_recount(p, match);
 	for (int is_writer = 0; is_writer < 2; is_writer++) {
 		struct apus_ctl_shm_route *r = route_of(p, match, is_writer);
 
@@ -745,9 +752,10 @@ static void drain(struct apus_participant *p, const struct apus_ctl_shm_route *r
 static void detach(struct apus_participant *p, const struct apus_ctl_shm_route *r)
 {
 	if (r->peer == &p->shm->own)
-		apus_ctl_shm_on_detach(
-			p, r->peer,
-			&(struct apus_ctl_shm_message){.writer = r->writer, .offer = r->offer});
+		apus_ctl_shm_on_detach(p, r->peer,
+				       &(struct apus_ctl_shm_message){.writer = r->writer,
+								      .reader = r->reader,
+								      .offer = r->offer});
 	else
 		apus_ctl_shm_say_of(p, r, APUS_CTL_SHM_DETACH);
 }
@@ -834,7 +842,7 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 		serve_peers(p, now);
 	next = apus_mono_min(apus_mono_min(next, s->peers_due), apus_ctl_shm_warn_if_due(p, now));
 	/* Relaxed: the thread that sets the flag then wakes this one. */
-	if (s->route_count >= PACED_ROUTES && !s->has_ended_routes &&
+	if (s->route_count >= PACED_ROUTES && !s->ended_routes &&
 	    !atomic_load_explicit(&s->has_used_readers, memory_order_relaxed) &&
 	    now.ns < s->scan_due.ns + QUIET_PAUSE_NS)
 		return apus_mono_min(next, apus_mono_add(s->scan_due, QUIET_PAUSE_NS));
@@ -848,19 +856,14 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 bool apus_ctl_domain_shm_reclaim(struct apus_participant *p)
 {
 	struct apus_ctl_shm *s = p->shm;
-	struct apus_ctl_shm_route *r, *next;
 	bool left = false;
 
 	if (!s)
 		return false;
-	r = s->has_ended_routes ? s->routes : NULL;
-	s->has_ended_routes = false;
-	for (; r; r = next) {
-		next = r->next;
-		if (!r->ended || release(p, r))
-			continue;
-		s->has_ended_routes = true;
-		left |= r->is_writer ? r->let_go : !is_looked_at(r);
+	for (struct apus_ctl_shm_route *r = s->ended_routes, *next; r; r = next) {
+		next = r->ended_next;
+		if (!release(p, r))
+			left |= r->is_writer ? r->let_go : !is_looked_at(r);
 	}
 	apus_ctl_shm_forget_peers(p);
 	return left;

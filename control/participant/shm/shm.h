@@ -71,9 +71,6 @@ bool apus_ctl_domain_shm_has(const struct apus_participant *p, const struct apus
 /** True while a match waits for its first route, and is not idle. */
 bool apus_ctl_domain_shm_is_pending(const struct apus_participant *p,
 				    const struct apus_ctl_match *match);
-/** Matches of a local endpoint that wait for their first route, and that statuses leave out. */
-uint32_t apus_ctl_domain_shm_unsettled(const struct apus_participant *p,
-				       const struct apus_ctl_endpoint *endpoint);
 /** Lets the matches of a new writer or reader (the other is NULL) begin idle. */
 void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apus_writer *writer,
 				    struct apus_reader *reader);

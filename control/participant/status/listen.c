@@ -8,7 +8,6 @@
  * sleep, and is woken by whoever gives the lock up.
  */
 #include "control/participant/status/status.h"
-#include "control/participant/shm/shm.h"
 
 #include "base/shared/cancel.h"
 #include "base/error.h"
@@ -39,18 +38,17 @@ static uint32_t changed_kinds(const struct apus_ctl_endpoint *e,
 	return kinds;
 }
 
-void apus_ctl_domain_published(void *user, struct apus_ctl_endpoint *endpoint, uint32_t dirty)
+void apus_ctl_domain_published(struct apus_ctl_endpoint *endpoint)
 {
 	struct apus_dp_board *board = endpoint->own->local.board;
 	struct apus_dp_graph_status s;
 	uint32_t kinds, unsettled;
 
-	(void)dirty;
 	if (!board)
 		return;
 	apus_dp_board_mine(board, &s);
 	/* An application may write as soon as it learns of a match, so the match must have a route. */
-	unsettled = apus_ctl_domain_shm_unsettled(user, endpoint);
+	unsettled = endpoint->own->unrouted_count;
 	kinds = changed_kinds(endpoint, &s, unsettled);
 	if (!kinds)
 		return;

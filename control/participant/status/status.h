@@ -30,7 +30,7 @@ struct apus_ctl_monitor {
 };
 
 /** listen.c: shows what control knows of an endpoint to everybody. Under lock. */
-void apus_ctl_domain_published(void *user, struct apus_ctl_endpoint *endpoint, uint32_t dirty);
+void apus_ctl_domain_published(struct apus_ctl_endpoint *endpoint);
 /** Adds a watch to an endpoint, changes its mask or (0) removes it. Takes lock and turn. */
 void apus_ctl_domain_watch_writer(struct apus_writer *w, struct apus_dp_watch *watch,
 				  uint32_t mask);

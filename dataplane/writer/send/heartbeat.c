@@ -166,8 +166,8 @@ void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_desti
 void apus_dp_writer_say_alive(struct apus_dp_writer *w, struct apus_mono now)
 {
 	APUS_DP_EACH_MATCH (s, w) {
-		if (apus_dp_writer_local_end(s))
-			apus_dp_reader_assert_writer(apus_dp_writer_local_end(s), now);
+		if (apus_dp_writer_local_end(w, s))
+			apus_dp_reader_assert_writer(apus_dp_writer_local_end(w, s), now);
 		else if (s->host.shm)
 			apus_dp_writer_assert_shm(s);
 		else if (!s->host.local)
