@@ -239,6 +239,9 @@ if have_idl
       apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
       dependencies: [apus_dep, threads]), args: ['1'] + words + ['1', '4'], suite: 'bench', timeout: 90)
   endforeach
+  test('bench_scale_entities', executable('scale_entities', 'scale/entities.c',
+    apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
+    dependencies: [apus_dep, threads]), args: ['writers', 'local', '100'], suite: 'bench', timeout: 90)
   routes_programs += executable('wire_cost', 'wire/cost.c', apus_idl.process('wire/cost.idl'),
     link_with: e2e_lib, include_directories: root, dependencies: [apus_dep, threads])
   test('bench_runs', executable('wire_runs', 'wire/runs.c', link_with: e2e_lib, include_directories: root,
