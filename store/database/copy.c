@@ -141,8 +141,11 @@ static int replace(const char *path, const char *source, fill_fn *fill)
 
 /* ---- backups ---- */
 
-/* The copy is another file, and lacks what the original gets from now on. */
-static bool mark_copy(struct database *d, int64_t version, bool compares)
+/* Why a draft lacks samples. A file without its log may be a plain copy. */
+enum lack { LACK_OF_BACKUP, LACK_OF_LOG, LACK_BY_DAMAGE };
+
+/* A copy is another file, and lacks what the original gets from now on. */
+static bool mark_gaps(struct database *d, int64_t version, enum lack lack)
 {
 	struct catalog catalog = {0};
 
@@ -150,11 +153,12 @@ static bool mark_copy(struct database *d, int64_t version, bool compares)
 	if (version == 3)
 		sql_execute(d, "UPDATE file SET id = random(); UPDATE shelves SET gap_id = -1");
 	if (version == DATABASE_VERSION && file_load(d, &catalog)) {
-		d->file.id = sql_number(d, "SELECT random()");
+		if (lack != LACK_BY_DAMAGE)
+			d->file.id = sql_number(d, "SELECT random()");
 		d->file.is_open = false;
 		database_save_file(d);
 		gaps_open(d);
-		if (compares)
+		if (lack == LACK_OF_BACKUP)
 			previous_compare(d, &catalog);
 	}
 	topic_versions_free(d);
@@ -169,7 +173,7 @@ static bool fill_copy(struct database *from, struct database *to)
 
 	return !from->failed && sql_copy(from, to) &&
 	       sql_execute(to, "PRAGMA user_version; PRAGMA journal_mode = DELETE") &&
-	       database_check(to->real_path, from->path) && mark_copy(to, version, true);
+	       database_check(to->real_path, from->path) && mark_gaps(to, version, LACK_OF_BACKUP);
 }
 
 int database_back_up(const char *path, const char *copy_path)
@@ -200,6 +204,7 @@ int database_restore(const char *path, const char *copy_path)
 
 static bool fill_sound(struct database *from, struct database *to)
 {
+	bool names_losses;
 	int64_t version;
 
 	/* With this, SQLite reads a file that is cut off, or whose list of tables is damaged. */
@@ -218,9 +223,11 @@ static bool fill_sound(struct database *from, struct database *to)
 	if (version == DATABASE_VERSION && !from->failed && origins_init(to)) {
 		sql_execute(to, "PRAGMA auto_vacuum = INCREMENTAL; BEGIN");
 		schema_upgrade(to, 0);
-		salvage(from, to);
+		names_losses = salvage(from, to) && !wal_is_damaged(from);
+
 		if (sql_execute(to, "COMMIT") &&
-		    (!disk_lacks_wal(from) || mark_copy(to, version, false)))
+		    (disk_lacks_wal(from) ? mark_gaps(to, version, LACK_OF_LOG)
+					  : names_losses || mark_gaps(to, version, LACK_BY_DAMAGE)))
 			return true;
 	}
 	if (to->failed && !to->is_corrupt)

@@ -136,6 +136,8 @@ static const char guard_values[] =
 /* The upgrade is one transaction, so a kill or a full disk leaves the old version. */
 static bool prepare(struct database *d, int64_t version, struct catalog *catalog)
 {
+	const bool has_lost_commits = version && wal_is_damaged(d);
+
 	if (version == 0)
 		sql_execute(d, "PRAGMA auto_vacuum = INCREMENTAL");
 	/* The checkpoint syncs a commit whose store was killed before it could, and empties the log. */
@@ -155,6 +157,9 @@ static bool prepare(struct database *d, int64_t version, struct catalog *catalog
 		return false;
 	blocks_find_out_of_order(d);
 	gaps_convert(d);
+	if (has_lost_commits)
+		gaps_open(d);
+	d->damages += has_lost_commits;
 	instances_recover(d);
 	d->file.is_open = true;
 	database_save_file(d);

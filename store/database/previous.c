@@ -105,7 +105,7 @@ void previous_compare(struct database *d, struct catalog *catalog)
 			compare_place(&c, s);
 	}
 	/* Without its log, that file does not know all that has followed. */
-	if (disk_lacks_wal(&previous))
+	if (disk_lacks_wal(&previous) || (!previous.failed && wal_is_damaged(&previous)))
 		gaps_open(d);
 	if (previous.failed)
 		complain("the restore goes on, but cannot tell which samples the backup lacks");

@@ -284,13 +284,13 @@ static const struct table blocks = {TABLE("blocks", " WHERE rowid > ?", SQL_17 "
 static const struct table values = {TABLE("samples", " WHERE rowid > ?", SQL_13 ", ?, ?"),
 				    VALUE_CHECKSUM, true, lose_value, lose_values};
 
-void salvage(struct database *from, struct database *to)
+bool salvage(struct database *from, struct database *to)
 {
 	static const char has_strays[] =
 		"SELECT 1 FROM (SELECT shelf FROM blocks UNION SELECT shelf FROM samples"
 		" EXCEPT SELECT id FROM shelves)";
 	const bool has_topics = copy_table(from, to, &versions);
-	bool has_writers, has_spans, has_blocks, is_whole;
+	bool has_writers, has_spans, has_blocks, has_values, is_whole;
 
 	has_writers = copy_table(from, to, &writers);
 	if (!copy_table(from, to, &doubts) &&
@@ -301,14 +301,14 @@ void salvage(struct database *from, struct database *to)
 			from->path);
 	has_spans = copy_table(from, to, &spans);
 	copy_table(from, to, &instances);
-	is_whole = has_blocks = copy_table(from, to, &blocks);
-	if (!copy_table(from, to, &values)) {
-		is_whole = false;
+	has_blocks = copy_table(from, to, &blocks);
+	has_values = copy_table(from, to, &values);
+	is_whole = has_blocks && has_values;
+	if (!has_values)
 		unsettle_values(to);
-	}
 	if (!has_topics || sql_number(to, has_strays)) {
 		sql_corrupt(to, "the description of a topic is gone");
-		return;
+		return false;
 	}
 	drop_broken_spans(to);
 	restore_spans(to);
@@ -321,7 +321,7 @@ void salvage(struct database *from, struct database *to)
 	/* Such a file would pass for the same store, and could tell no reader what it has lost. */
 	if (!is_whole && !has_writers && !sql_number(to, "SELECT 1 FROM writers")) {
 		sql_corrupt(to, "all samples and the records of their writers are gone");
-		return;
+		return false;
 	}
 	if (!is_whole)
 		complain(
@@ -332,4 +332,5 @@ void salvage(struct database *from, struct database *to)
 		to->file = (struct file_record){from->file.id, .met_ns = from->file.met_ns,
 						.forgotten_ns = from->file.forgotten_ns};
 	database_save_file(to);
+	return has_writers || (has_values && (has_spans || has_blocks));
 }

@@ -144,12 +144,17 @@ void doubts_free(struct database *d);
 
 /* ---- gaps.c ---- */
 
-/** Gives each place of a backup, or of a file without its log, a gap behind its last origin. */
+/** Gives each place of a backup, or of a file with a loss of unknown size, a gap behind its last origin. */
 void gaps_open(struct database *d);
 /** Converts the gaps that older releases have noted, in the open transaction. */
 void gaps_convert(struct database *d);
 /** The logical time in the column `gap_id`, or 0. */
 int64_t gaps_read(int64_t gap_id);
+
+/* ---- wal.c ---- */
+
+/** True, with a warning, if damage makes SQLite ignore commits in the log of a file that no store is writing. */
+bool wal_is_damaged(struct database *d);
 
 /* ---- previous.c ---- */
 
@@ -329,7 +334,8 @@ void tombstones_review(struct database *d);
 
 /** Complains of d->damaged_id, if any, counts it and resets it. */
 void damage_report(struct database *d);
-/** Fills an empty file of this version with what is sound in another, in the open transaction. */
-void salvage(struct database *from, struct database *to);
+/** Fills an empty file of this version with what is sound in another, in the open transaction. Returns false if
+ *  samples may have gone without a trace. */
+bool salvage(struct database *from, struct database *to);
 
 #endif

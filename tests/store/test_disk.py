@@ -159,6 +159,50 @@ def test_a_file_without_its_log_is_refused_until_a_repair(rig):
     start_store(rig).says("with 6 samples")
 
 
+def test_damage_inside_the_log_of_a_killed_store_is_reported(rig):
+    """The damage hits a salt, or the first page. A torn last commit is what any crash may leave."""
+    store = start_store(rig)
+    stream(rig, 1, 3).wait()
+    store.stop()
+    store = start_store(rig)
+    for first in (4, 7, 10):
+        stream(rig, first, 3).wait()
+    store.kill()
+    for name, offset in (("salt.db", 16), ("page.db", 200), ("repaired.db", 200), ("torn.db", -1)):
+        wal = bytearray((rig.dir / "store.db-wal").read_bytes())
+        wal[offset] ^= 1
+        (rig.dir / f"{name}-wal").write_bytes(wal)
+        shutil.copy(rig.dir / "store.db", rig.dir / name)
+    assert "is damaged" in on_file(rig, "--repair", name="repaired.db").err
+    for name in ("salt.db", "page.db", "repaired.db"):
+        store = start(rig, name)
+        equal("is damaged" in store.err, name != "repaired.db")
+        sub = rig.subscribe("Square", 99, "--type", "ShapeType", "--since", 0)
+        equal(numbers(reach(sub, 3).says("lost").kill()), [1, 2, 3])
+        store.stop()
+    assert "warning" not in start(rig, "torn.db").err
+
+
+def test_a_repair_reports_a_writer_that_has_vanished(rig):
+    store = start_store(rig)
+    for topic, qos in (("Square", LOG), ("Values", PERSISTENT)):
+        for x in (1, 2):
+            rig.publish(topic, [shape(f"K{x}", x)], qos=qos)
+    store.stop()
+    damages = {"Square": "UPDATE blocks SET own_time = 1 WHERE id = 2; UPDATE spans SET digest = 1 WHERE last_id = 2;"
+                         "UPDATE writers SET heard_seq = 9 WHERE last_id = 2",
+               "Values": "UPDATE samples SET seq = 9 WHERE id = 4; UPDATE writers SET heard_seq = 9 WHERE last_id = 4"}
+    shutil.copy(rig.dir / "store.db", rig.dir / "sound.db")
+    for topic, sql in damages.items():
+        shutil.copy(rig.dir / "sound.db", rig.dir / "store.db")
+        change(rig, sql)
+        on_file(rig, "--repair")
+        equal(ask(rig, "SELECT id FROM file"), ask(rig, "SELECT id FROM file", "sound.db"))
+        store = start_store(rig)
+        equal(numbers(reach(resume(rig, topic=topic), 1).says("lost").kill()), [1])
+        store.stop()
+
+
 def test_a_missing_log_is_noticed_after_another_program_has_made_a_checkpoint(rig):
     store = start_store(rig)
     stream(rig, 1, 3).wait()
