@@ -77,6 +77,8 @@ struct writer_state {
 	bool has_new_keyless; /**< the open transaction has a change without a known key */
 	bool is_guess;        /**< key_type has yet to fit a sample */
 	bool has_skipped;     /**< the store or the writer has left out the last number */
+	bool has_outdated; /**< its history has had a logged row that was older than the latest */
+	bool is_past_history; /**< it has sent a change that it wrote after its discovery */
 	int64_t ended_ns;     /**< when it left; 0: it has not */
 	int64_t silent_ns;    /**< a reader that joined after this may have had nothing from it */
 	int64_t contested_id; /**< its first row that has followed another writer's; 0: none is new */
@@ -220,6 +222,9 @@ void watchdog_stop(struct watchdog *watchdog);
 
 /* doubts.c */
 
+/** Has only the running readers told. The file stays as it is. */
+void doubts_tell_running(struct store *store, struct topic_version *version,
+			 enum apus_feed_doubt cause);
 /** Adds a doubt to the file, and has the running readers told. Returns true if it is news. */
 bool doubts_raise(struct store *store, struct topic_version *version, enum apus_feed_doubt cause,
 		  const struct apus_guid *origin, struct apus_range range);
@@ -267,6 +272,9 @@ const struct source *keeper_find(struct store *store, const struct apus_guid *wr
 bool keeper_is_live(const struct source *source);
 /** True if its liveliness lease also lasts beyond an instant. */
 bool keeper_is_alive(struct store *store, const struct source *source, int64_t wall_ns);
+/** For a change that its writer wrote before the store had discovered that participant: the latest time of the
+ *  write, by the store's clock. INT64_MAX for any other change, and if the writer's clock is not known. */
+int64_t order_unseen_write(const struct source *source, const struct apus_raw_sample *change);
 /** Sets a row's `heard` and flags. Returns false for a value that a later one has replaced. */
 bool order_row(struct store *store, const struct source *source, struct row *row);
 

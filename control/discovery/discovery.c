@@ -834,6 +834,7 @@ int apus_ctl_discovery_add_local(struct apus_ctl_discovery *d,
 		apus_ctl_graph_remove_endpoint(d->graph, &record->guid);
 		return result;
 	}
+	d->has_stored_writer |= e->is_writer && record->qos.durability >= APUS_TRANSIENT;
 	*endpoint_out = e;
 	return 0;
 }

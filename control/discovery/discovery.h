@@ -41,6 +41,7 @@
 #define APUS_CONTROL_DISCOVERY_H
 
 #include "control/discovery/address.h"
+#include "wire/discovery/clock.h"
 
 /** Most Discovery Servers. */
 #define APUS_CTL_SERVERS_MAX 16
@@ -160,6 +161,9 @@ struct apus_ctl_heard {
 	struct apus_wall stamp;    /**< source timestamp; APUS_WALL_NONE: none */
 	bool is_unicast;
 	bool is_server; /**< its record says that it is a Discovery Server */
+	bool has_clock;
+	struct apus_wire_clock clock;
+	struct apus_wall received;
 };
 
 /**
@@ -234,6 +238,10 @@ void apus_ctl_discovery_set_policy(struct apus_ctl_discovery *discovery,
 				   const struct apus_ctl_locator_policy *policy);
 /** Sends our announcement to one address. */
 void apus_ctl_discovery_send_to(struct apus_ctl_discovery *d, const struct apus_dp_addr *to);
+/** Adds the present time to our announcement, once the participant has had a writer that stores keep. The result is
+ *  valid until the next call, and `*bytes_out` is its size. */
+const uint8_t *apus_ctl_discovery_timed_self(struct apus_ctl_discovery *d, struct apus_wall wall,
+					     struct apus_mono now, size_t *bytes_out);
 /** Replaces the addresses to announce to. Takes over `addrs`, which comes from malloc(). */
 void apus_ctl_discovery_set_peers(struct apus_ctl_discovery *discovery, struct apus_dp_addr *addrs,
 				  uint32_t count);

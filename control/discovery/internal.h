@@ -91,9 +91,11 @@ struct apus_ctl_discovery {
 	uint32_t peer_capacity;
 
 	struct payload self;
-	bool has_news;         /* `self` has changed since the last announcement */
-	struct payload client; /* what servers are told instead */
-	bool client_news;      /* and have not been told yet */
+	uint8_t timed_self[APUS_WIRE_RECORD_PAYLOAD_MAX + APUS_WIRE_CLOCK_BYTES];
+	bool has_stored_writer; /* or has had one */
+	bool has_news;          /* `self` has changed since the last announcement */
+	struct payload client;  /* what servers are told instead */
+	bool client_news;       /* and have not been told yet */
 	struct {
 		size_t bytes;
 		uint8_t at[APUS_WIRE_LONG_PAYLOAD_MAX];

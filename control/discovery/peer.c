@@ -157,6 +157,28 @@ void apus_ctl_discovery_end_predecessors(struct apus_ctl_discovery *d,
 	}
 }
 
+/* A peer that does not announce its time has a known clock only if it runs on this host. */
+static void begin_unseen_time(struct apus_ctl_participant *p, const struct apus_ctl_heard *heard)
+{
+	p->unseen_first_ns = p->unseen_last_ns = INT64_MAX;
+	p->clock_offset_ns = 0;
+	if (!is_relayed(p) && p->record.vendor == APUS_WIRE_VENDOR &&
+	    p->record.product >= APUS_WIRE_PRODUCT(0, 8, 0)) {
+		p->unseen_last_ns = INT64_MIN;
+	} else if (p->same_host && heard->stamp.ns != APUS_WALL_NONE.ns) {
+		p->unseen_first_ns = heard->stamp.ns;
+		p->unseen_last_ns = heard->received.ns;
+	}
+}
+
+static void note_clock(struct apus_ctl_participant *p, const struct apus_ctl_heard *heard,
+		       int64_t known_for_ns)
+{
+	p->unseen_first_ns = heard->clock.wall_ns - heard->clock.age_ns;
+	p->unseen_last_ns = heard->clock.wall_ns - known_for_ns;
+	p->clock_offset_ns = heard->received.ns - heard->clock.wall_ns;
+}
+
 int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 			    const struct apus_wire_participant_record *record,
 			    const struct apus_ctl_source *source,
@@ -179,11 +201,15 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 		memset(peer, 0, sizeof(*peer));
 		peer->arrived = peer->group_heard = now;
 		count_arrival(d, now);
+		begin_unseen_time(p, heard);
 		p->is_known_server =
 			apus_ctl_discovery_server_of(d, p) &&
 			apus_prefix_equal(&apus_ctl_discovery_server_of(d, p)->translated,
 					  &record->prefix);
 	}
+	if (heard->has_clock && record->vendor == APUS_WIRE_VENDOR &&
+	    p->unseen_first_ns == INT64_MAX)
+		note_clock(p, heard, now.ns - peer->arrived.ns);
 	if (result != APUS_CTL_UNCHANGED) {
 		apus_ctl_discovery_list_addresses(d, p, &source->from, now);
 		if (!apus_dp_addr_equal(&before, &p->metatraffic)) {

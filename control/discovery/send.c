@@ -3,6 +3,8 @@
  * that came from its participant. */
 #include "control/discovery/internal.h"
 
+#include <string.h>
+
 /* RTPS header, INFO_TS and DATA header around an announcement. */
 #define ANNOUNCEMENT_HEAD_BYTES 56
 /* IP and UDP headers: they reach the address as well, though they do not count as received. */
@@ -34,9 +36,26 @@ void apus_ctl_discovery_send_to(struct apus_ctl_discovery *d, const struct apus_
 	apus_counter_add(&d->counters.announcements_sent, 1);
 }
 
+static size_t timed_bytes(const struct apus_ctl_discovery *d)
+{
+	return d->self.bytes + (d->has_stored_writer ? APUS_WIRE_CLOCK_BYTES : 0);
+}
+
+const uint8_t *apus_ctl_discovery_timed_self(struct apus_ctl_discovery *d, struct apus_wall wall,
+					     struct apus_mono now, size_t *bytes_out)
+{
+	*bytes_out = timed_bytes(d);
+	if (!d->has_stored_writer)
+		return d->self.at;
+	memcpy(d->timed_self, d->self.at, d->self.bytes);
+	apus_wire_clock_append(d->timed_self, d->self.bytes,
+			       (struct apus_wire_clock){wall.ns, now.ns - d->begun.ns});
+	return d->timed_self;
+}
+
 static uint64_t answer_bytes(const struct apus_ctl_discovery *d)
 {
-	return d->self.bytes + ANNOUNCEMENT_HEAD_BYTES;
+	return timed_bytes(d) + ANNOUNCEMENT_HEAD_BYTES;
 }
 
 /* Books what is about to be sent to a participant; false if it could amplify. reserved: what must still fit

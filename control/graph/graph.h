@@ -170,6 +170,8 @@ struct apus_ctl_participant {
 	struct apus_ctl_path paths[APUS_CTL_PATHS]; /**< of its endpoints without locators */
 	uint32_t next, prev;                        /**< order of admission; free list */
 	uint32_t first_endpoint; /**< its endpoints, newest first, linked by of_participant */
+	/** As struct apus_unseen_time; discovery sets them. */
+	int64_t unseen_first_ns, unseen_last_ns, clock_offset_ns;
 };
 
 /** How a local endpoint hangs in the data plane. Copied; everything it points to outlives the endpoint. */

@@ -53,7 +53,7 @@ static void add_locators(struct locator_texts *texts, const struct apus_wire_loc
 /* A callback gets the first member. The released structs cannot grow, so accessors find the rest. */
 struct shown_participant {
 	struct apus_participant_info info;
-	const struct apus_wire_participant_record *record;
+	const struct apus_ctl_participant *participant;
 };
 
 struct shown_endpoint {
@@ -64,18 +64,27 @@ struct shown_endpoint {
 
 struct apus_bytes apus_participant_info_data(const struct apus_participant_info *info)
 {
-	return apus_wire_participant_record_data(((const struct shown_participant *)info)->record);
+	return apus_wire_participant_record_data(
+		&((const struct shown_participant *)info)->participant->record);
 }
 
 uint32_t apus_participant_info_process(const struct apus_participant_info *info,
 				       const char **program_out)
 {
 	const struct apus_wire_participant_record *record =
-		((const struct shown_participant *)info)->record;
+		&((const struct shown_participant *)info)->participant->record;
 
 	if (program_out)
 		*program_out = record->program;
 	return record->process_id;
+}
+
+struct apus_unseen_time apus_participant_info_unseen(const struct apus_participant_info *info)
+{
+	const struct apus_ctl_participant *p =
+		((const struct shown_participant *)info)->participant;
+
+	return (struct apus_unseen_time){p->unseen_first_ns, p->unseen_last_ns, p->clock_offset_ns};
 }
 
 struct apus_endpoint_data apus_endpoint_info_data(const struct apus_endpoint_info *info)
@@ -154,7 +163,7 @@ bool apus_ctl_show_participant(const struct apus_ctl_participant *p,
 	add_locators(&texts, &p->record.metatraffic_unicast, " (metatraffic)");
 	add_locators(&texts, &p->record.metatraffic_multicast, " (metatraffic multicast)");
 	info.locator_count = texts.count;
-	return visit(&(struct shown_participant){info, &p->record}.info, user);
+	return visit(&(struct shown_participant){info, p}.info, user);
 }
 
 int apus_ctl_visit_participants(const struct apus_ctl_graph *graph,

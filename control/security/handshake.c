@@ -114,11 +114,14 @@ static bool introduce(struct apus_sec *s, struct handshake *h, bool is_modp, str
 {
 	const struct apus_guid guid =
 		apus_guid_make(&s->prefix, (struct apus_eid){EID_PARTICIPANT});
+	struct span announcement = s->announcement;
 
+	if (s->host.timed_announcement)
+		announcement.at = s->host.timed_announcement(s->host.user, &announcement.bytes);
 	put_u32(pdata, (uint32_t)APUS_PID_PARTICIPANT_GUID << 16 | sizeof(guid));
 	put_raw(pdata, &guid, sizeof(guid));
-	put_u32(pdata, PID_ANNOUNCEMENT << 16 | (uint32_t)s->announcement.bytes);
-	put_raw(pdata, s->announcement.at, s->announcement.bytes);
+	put_u32(pdata, PID_ANNOUNCEMENT << 16 | (uint32_t)announcement.bytes);
+	put_raw(pdata, announcement.at, announcement.bytes);
 	put_u32(pdata, (uint32_t)APUS_PID_SENTINEL << 16);
 	add(t, "c.id", s->enclave->self->pem);
 	add(t, "c.perm", s->enclave->self->signed_permissions);

@@ -62,6 +62,8 @@ struct apus_sec_host {
 	 *  ignore it. May be NULL. */
 	bool (*on_spdp)(void *user, const struct apus_prefix *source,
 			const struct apus_wire_submessage *m, const struct apus_dp_addr *from);
+	/** Our announcement with the present time, for a handshake to sign. It is valid until the next call. May be NULL. */
+	const uint8_t *(*timed_announcement)(void *user, size_t *bytes_out);
 };
 
 struct apus_sec_config {

@@ -46,6 +46,17 @@ APUS_API int64_t apus_raw_sample_previous(const struct apus_raw_sample *sample);
 /** The GUID of a writer's stream, or else its own. Call it as apus_endpoint_info_data(). */
 APUS_API struct apus_guid apus_endpoint_info_origin(const struct apus_endpoint_info *info);
 
+/** A remote participant's life before its latest discovery, by its own wall clock. Both ends are INT64_MAX if
+ *  that clock is not known. `last_ns` is INT64_MIN if it had no TRANSIENT or PERSISTENT writer until then. */
+struct apus_unseen_time {
+	int64_t first_ns, last_ns;
+	int64_t offset_ns; /**< this host's clock is at most so far ahead of that one */
+};
+
+/** Call it as apus_participant_info_process(), for the participant of an endpoint's event. It cannot fail. */
+APUS_API struct apus_unseen_time
+apus_participant_info_unseen(const struct apus_participant_info *info);
+
 /* ---- questions to a store ---- */
 
 /** In a store's participant USER_DATA, followed by 16 hex digits that name its file. Such a store

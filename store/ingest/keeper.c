@@ -438,12 +438,17 @@ static void note_heard(struct store *store, const struct change *c)
 	const bool was_deferred = c->row.sample.seq <= w->deferred_seq;
 	struct database *d = &store->database;
 	struct topic_version *version = w->version;
+	const int64_t written_ns = order_unseen_write(c->source, &c->row.sample);
 	int64_t logical_time;
 
 	if (was_deferred && !c->origin->first_logical_time)
 		c->origin->first_logical_time = c->origin->last_logical_time =
 			w->deferred_logical_times.first;
 	begin_logical_time(d, c->origin);
+	/* A writer that was out of reach does not follow the origins that have begun since its write. */
+	if (is_clearly_before(written_ns, c->row.sample.reception_time_ns, LATE_NS) &&
+	    written_ns / 1000 > 0 && written_ns / 1000 < c->origin->first_logical_time)
+		c->origin->first_logical_time = written_ns / 1000;
 	logical_time = was_deferred ? w->deferred_logical_times.last : d->logical_time;
 	/* A store that was away has missed the logical times of the origins that began meanwhile. Whole milliseconds spare
 	 * most changes the lock in mirror_has(). */
@@ -591,6 +596,7 @@ static void keep_change(struct store *store, struct change *c)
 	sample->key_only |= !sample->payload;
 	if (sample->source_time_ns == INT64_MIN)
 		sample->source_time_ns = sample->reception_time_ns;
+	w->is_past_history |= sample->source_time_ns > c->source->unseen.last_ns;
 	c->origin = database_edit_origin(&store->database, w->version, &sample->writer);
 	c->depth = depth_of(store, c);
 	is_held = is_duplicate(store, c);

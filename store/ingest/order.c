@@ -144,6 +144,18 @@ static bool has_left_before(struct store *store, const struct apus_guid *writer,
 		      ((const struct writer_state *)s->user)->ended_wall_ns < wall_ns);
 }
 
+/* A source time in front of the participant's creation is the application's choice, or its clock has been set. */
+int64_t order_unseen_write(const struct source *s, const struct apus_raw_sample *change)
+{
+	const struct writer_state *w = s->user;
+	int64_t wall_ns;
+
+	if (s->is_of_store || w->is_past_history || change->source_time_ns < s->unseen.first_ns ||
+	    __builtin_add_overflow(change->source_time_ns, s->unseen.offset_ns, &wall_ns))
+		return INT64_MAX;
+	return wall_ns;
+}
+
 /*
  * A store that starts gets the histories of the live writers in any order, and mixed with new samples.
  * It was not there to see which value came last, so source times decide. This tells such a history from
@@ -157,7 +169,7 @@ static bool is_old_history(struct store *store, const struct writer_state *w,
 	/* A stream's numbers may be known from another of its writers. */
 	const bool returns = w->known_seq && !apus_guid_is_stream(&change->writer);
 
-	if (change->source_time_ns >= started_ns)
+	if (change->source_time_ns >= started_ns || w->is_past_history)
 		return false;
 	/* This run has seen neither being written, however late it finds their writers. */
 	if (latest->source_time_ns < started_ns && latest->reception_time_ns >= started_ns)
@@ -235,7 +247,7 @@ static bool is_older_by_clock(struct store *store, struct topic_version *version
 	const bool was_unheard =
 		is_older && own_ns / 1000 < store->started_logical_time - HISTORY_NS / 1000 &&
 		database_origin(&store->database, version, &row->sample.writer).first_logical_time >
-			store->started_wall_ns / 1000;
+			store->started_logical_time;
 	const bool is_reversed = has_heard(&latest->heard, &row->sample) &&
 				 is_clearly_before(other_ns, own_ns, QUEUED_NS);
 
@@ -295,6 +307,9 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	if (s->publication.qos.destination_order == APUS_BY_SOURCE ||
 	    was_queued(store, &row->sample))
 		return true;
+	/* The writer was out of reach, so the arrival says nothing. A successor with a slow clock has written later. */
+	if (order_unseen_write(s, &row->sample) < latest->sample.reception_time_ns)
+		return is_older_by_clock(store, w->version, row, latest);
 	/* A log follows source times only among the writers that were running at the store's start. */
 	if (row->log)
 		return was_running(store, w, &latest->sample) &&
@@ -308,15 +323,21 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 
 /* A writer that follows another with a clearly older sample has a wrong clock, or was out of reach. Writers that
  * run side by side have no order, and a log without keys has no last value. */
+static bool goes_back(struct store *store, const struct writer_state *w, const struct row *row,
+		      const struct row *latest)
+{
+	return is_clearly_before(row->sample.source_time_ns, latest->sample.source_time_ns,
+				 QUEUED_NS) &&
+	       has_left_before(store, &latest->sample.writer, w->appeared_wall_ns) &&
+	       (!row->log || w->version->publication.keyed);
+}
+
 static void check_clock(struct store *store, const struct writer_state *w, const struct row *row,
 			const struct row *latest)
 {
 	struct topic_version *version = w->version;
 
-	if (!is_clearly_before(row->sample.source_time_ns, latest->sample.source_time_ns,
-			       QUEUED_NS) ||
-	    !has_left_before(store, &latest->sample.writer, w->appeared_wall_ns) ||
-	    (row->log && !version->publication.keyed))
+	if (!goes_back(store, w, row, latest))
 		return;
 	doubt_order(store, version, &row->sample, &latest->sample);
 	if (version->has_warned_of_arrival)
@@ -330,7 +351,8 @@ static void check_clock(struct store *store, const struct writer_state *w, const
 
 static void note_contest(struct writer_state *w, const struct row *row, int64_t id)
 {
-	if (row->log == ROW_VALUE && (w->contested_id == 0 || id < w->contested_id))
+	if ((row->log == ROW_VALUE || (w->has_outdated && row->flags & ROW_LATE)) &&
+	    (w->contested_id == 0 || id < w->contested_id))
 		w->contested_id = id;
 }
 
@@ -388,16 +410,20 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	row->is_out_of_order = row->log;
 	if (!s->is_of_store &&
 	    (w->appeared_wall_ns < store->started_wall_ns + HISTORY_NS ||
-	     row->sample.source_time_ns < store->started_wall_ns) &&
+	     row->sample.source_time_ns < store->started_wall_ns ||
+	     order_unseen_write(s, &row->sample) != INT64_MAX) &&
 	    compare_logical_times(d, w->version, row, latest) > 0)
 		w->overtaker =
 			(struct apus_sample_identity){latest->sample.writer, latest->sample.seq};
+	if (order_unseen_write(s, &row->sample) != INT64_MAX && goes_back(store, w, row, latest))
+		doubts_tell_running(store, w->version, APUS_FEED_DOUBTS_ORDER);
 	if (!is_exclusive &&
 	    (!row->log || keeper_is_live(keeper_find(store, &row->sample.writer)))) {
 		struct heard heard = latest->heard;
 
 		add_heard(store, &heard, w->version, &row->sample);
 		database_amend(d, w->version, row->instance, &heard);
+		w->has_outdated |= row->log && order_unseen_write(s, &row->sample) != INT64_MAX;
 		note_contest(w, row, latest->id);
 	}
 	return row->log;

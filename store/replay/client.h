@@ -93,7 +93,8 @@ struct client {
 
 	/* The rest is the main thread's. */
 	int64_t due_ns, due_id; /**< the next round, and the row behind which it starts */
-	bool is_urgent;         /**< later news does not put that round off */
+	bool has_met_outdated; /**< a live writer may have sent it a logged row behind a newer one */
+	bool is_urgent;        /**< later news does not put that round off */
 	struct round round;
 	struct added *keys;  /**< whose values it is owed, */
 	int64_t keys_due_ns; /**< from then on */

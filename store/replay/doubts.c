@@ -16,14 +16,20 @@
 
 /* ---- finding ---- */
 
+void doubts_tell_running(struct store *store, struct topic_version *version,
+			 enum apus_feed_doubt cause)
+{
+	version->new_doubts |= 1U << cause;
+	store->has_new_doubts = true;
+}
+
 bool doubts_raise(struct store *store, struct topic_version *version, enum apus_feed_doubt cause,
 		  const struct apus_guid *origin, struct apus_range range)
 {
 	if (!database_add_doubt(&store->database, &(struct origin){*origin, version->place}, cause,
 				range))
 		return false;
-	version->new_doubts |= 1U << cause;
-	store->has_new_doubts = true;
+	doubts_tell_running(store, version, cause);
 	return true;
 }
 
@@ -155,12 +161,29 @@ static bool concerns(const struct client *c, const struct topic_version *version
 	return cause == APUS_FEED_DOUBTS_ORDER || !(row->sample.kind & APUS_DISPOSE);
 }
 
+/* True if a reader resumes behind a clearly newer change of a late row's instance. */
+static bool has_successor(const struct client *c, const struct topic_version *version,
+			  const struct row *row)
+{
+	const struct row *latest =
+		c->resumes && row->flags & ROW_LATE && version->publication.keyed
+			? database_latest(&c->store->database, version, row->instance)
+			: NULL;
+
+	return latest && !same_guid(&latest->sample.writer, &row->sample.writer) &&
+	       is_clearly_before(row->sample.source_time_ns, latest->sample.source_time_ns,
+				 QUEUED_NS) &&
+	       received_has(c, &latest->sample.writer, latest->sample.seq);
+}
+
 void doubts_check_row(struct client *c, const struct topic_version *version, const struct row *row)
 {
 	struct database *d = &c->store->database;
 	struct cursor *cursor = d->doubts.all ? walk_cursor(c, &row->sample.writer) : NULL;
 	bool is_done = true;
 
+	if (has_successor(c, version, row))
+		doubts_tell(c, APUS_FEED_DOUBTS_ORDER);
 	if (!cursor || cursor->doubts_revision == d->doubts.revision)
 		return;
 	for (unsigned cause = 0; cause < APUS_FEED_DOUBT_COUNT; cause++) {

@@ -121,7 +121,7 @@ int64_t walk_requested(const struct client *c, const struct apus_guid *origin)
 	/* values.c may send a row again, to put writers in order. */
 	o = database_origin(&c->store->database, c->version, origin);
 	return c->round.from_ns && (c->keeps_all || !c->round.is_whole) && !c->round.repeats &&
-			       o.heard_seq && !o.depth
+			       !c->has_met_outdated && o.heard_seq && !o.depth
 		       ? h->ranges.at[0].last
 		       : 0;
 }

@@ -225,6 +225,7 @@ void scheduler_on_writer(struct store *store, const struct writer_state *w)
 			note_filled(c, &w->last.guid, w->late_seq);
 		if (w->late_seq && !o.depth && !apus_guid_is_stream(&o.guid))
 			revoke_served(c);
+		c->has_met_outdated |= w->has_outdated && !c->keeps_all;
 		if (w->contested_id && c->takes_identities && !c->resumes)
 			schedule_round(c, w->contested_id - 1, QUIET_NS, false);
 		if (w->ended_ns && o.first_id &&

@@ -91,7 +91,7 @@ static bool restores_order(const struct client *c, const struct topic_version *v
 {
 	if (!row->heard.count || !row->log)
 		return row->heard.count;
-	if ((c->round.from_ns && !c->round.is_whole) ||
+	if ((c->round.from_ns && !c->round.is_whole && !c->has_met_outdated) ||
 	    !(has_live_writer(c, &row->heard) || may_have_swapped(c, row)) ||
 	    (c->keeps_all && (!(row->sample.kind & APUS_DISPOSE) || is_of_whole_stream(c, row))))
 		return false;

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "wire/discovery/clock.h"
 #include "wire/discovery/record.h"
 
 static uint8_t payload[APUS_WIRE_RECORD_PAYLOAD_MAX];
@@ -117,9 +118,12 @@ static void fuzz_endpoint(const uint8_t *data, size_t size, bool is_writer)
 static void fuzz_participant(const uint8_t *data, size_t size)
 {
 	static struct apus_wire_participant_record first, again;
+	struct apus_wire_clock clock;
 	int bytes;
 
 	(void)apus_wire_participant_is_server(data, size);
+	if (apus_wire_clock_find(data, size, &clock))
+		require(clock.wall_ns >= 0 && clock.age_ns >= 0);
 	if (apus_wire_participant_decode(data, size, &first) != APUS_WIRE_ACCEPT)
 		return;
 	require(strnlen(first.name, sizeof(first.name)) < sizeof(first.name));

@@ -26,7 +26,7 @@ fuzz_sources = {
   'msg': ['ros/error.c', 'ros/identity.c', 'ros/interface.c', 'ros/literal.c', 'ros/msg.c', 'ros/schema.c', 'ros/types.c'],
   'types': ['base/fresh.c', 'control/types/assign.c', 'control/types/typebuild.c', 'control/types/types.c', 'control/types/typetext.c', 'control/types/idl_names.c', 'wire/plist/plist.c',
             'wire/xtypes/typeid.c', 'wire/xtypes/typelookup.c', 'wire/xtypes/typeobject.c'],
-  'plist': ['wire/plist/plist.c', 'wire/discovery/record_decode.c', 'wire/discovery/record_encode.c',
+  'plist': ['wire/plist/plist.c', 'wire/discovery/clock.c', 'wire/discovery/record_decode.c', 'wire/discovery/record_encode.c',
             'wire/discovery/record_data.c', 'wire/discovery/record_endpoint.c', 'wire/xtypes/typeid.c'],
 }
 fuzz_sources += {'rendezvous': fuzz_sources['message'] + fuzz_sources['plist'] +

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 store_programs = [executable('desk', 'desk.c', dependencies: apus_dep),
-  shared_module('hung_disk', 'hung_disk.c', override_options: ['b_sanitize=none'])]
+  shared_module('hung_disk', 'hung_disk.c', override_options: ['b_sanitize=none']),
+  shared_module('slow_clock', 'slow_clock.c', override_options: ['b_sanitize=none'])]
 with_store = {
   'objects': apus.extract_objects(store_sources),
   'include_directories': root, 'dependencies': [store_deps, mcap_dep, idl_deps, jansson, apus_dep, cmocka],
@@ -13,7 +14,7 @@ if have_idl
 endif
 test('store_releases', find_program('test_releases.py'), args: [apus], suite: 'releases', timeout: 900)
 # The commands, each test with a DDS domain of its own.
-store_extended = ['doubts', 'failover', 'model', 'peers', 'places', 'tombstones', 'types', 'unsent', 'writers']
+store_extended = ['doubts', 'failover', 'late', 'model', 'peers', 'places', 'tombstones', 'types', 'unsent', 'writers']
 store_later = ['extended'] + (get_option('b_sanitize') == 'none' ? [] : ['release'])
 foreach name : ['contract', 'disk', 'history', 'quiet', 'resume', 'store', 'values', 'versions'] + store_extended
   test('store_' + name, find_program('test_' + name + '.py'), args: [apus], depends: store_programs,

@@ -24,9 +24,13 @@ def joining(rig):
     return {"APUS_DOMAIN": str(rig.domain), "APUS_INTERFACES": "lo"}
 
 
-def with_hung_disk(rig):
-    return {"LD_PRELOAD": str(built(rig, "libhung_disk.so")),
+def preloading(rig, module):
+    return {"LD_PRELOAD": str(built(rig, f"lib{module}.so")),
             "ASAN_OPTIONS": rig.env.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+
+
+def with_hung_disk(rig):
+    return preloading(rig, "hung_disk")
 
 
 def desk(rig, part):

@@ -250,6 +250,7 @@ static struct source *make_source(const struct apus_graph_event *event)
 	}
 	s->guid = e->guid;
 	s->origin = apus_endpoint_info_origin(e);
+	s->unseen = apus_participant_info_unseen(event->participant);
 	s->is_of_store =
 		strncmp(event->participant->name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
 	/* Fast DDS lays the types of ROS out as everyone does. */

@@ -15,6 +15,7 @@
 
 #include <apus/observe.h>
 #include <apus/ros_types.h>
+#include <apus/store.h>
 
 #include "toolkit/capture/catalog.h"
 #include "toolkit/capture/sequencer.h"
@@ -28,6 +29,7 @@ struct source {
 	struct apus_guid origin; /**< of its stream, or else its own GUID */
 	bool is_of_store;
 	bool has_stream; /**< a stream is recorded under it, also after it has ended */
+	struct apus_unseen_time unseen; /**< of its participant */
 	struct publication publication;
 	struct policy_data data;            /**< as first announced */
 	char ros_hash[APUS_ROS_HASH_BYTES]; /**< in its USER_DATA; "" if there is none */

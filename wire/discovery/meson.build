@@ -3,6 +3,7 @@ wire_sources += files(
   'form.c',
   'record_data.c',
   'record_decode.c',
+  'clock.c',
   'record_encode.c',
   'record_endpoint.c',
 )

@@ -176,6 +176,8 @@ static void on_spdp(void *user, const struct apus_dp_sink_sample *s, struct apus
 	heard.is_server = p->config.server_count &&
 			  apus_wire_participant_is_server(s->payload, s->payload_bytes);
 	heard.bytes = s->datagram_bytes;
+	heard.has_clock = apus_wire_clock_find(s->payload, s->payload_bytes, &heard.clock);
+	heard.received = apus_wall_now();
 	apus_ctl_discovery_on_participant(p->discovery, &record, &heard, now);
 }
 
@@ -215,6 +217,7 @@ static void on_spdp_of_server(void *user, const struct apus_dp_sink_sample *s, s
 		return;
 	heard.seq = s->related_seq;
 	heard.bytes = s->payload_bytes;
+	heard.received = apus_wall_now();
 	apus_ctl_discovery_on_participant(p->discovery, &record, &heard, now);
 }
 
@@ -534,8 +537,13 @@ static void announce(void *user, const struct apus_dp_addr *to, const struct apu
 {
 	struct apus_participant *p = user;
 
-	if (gone || p->config.server_count || renew_announcement(p, key, payload, payload_bytes))
-		put_spdp(p, to, key, payload, payload_bytes, gone, false);
+	if (!gone && !p->config.server_count && !renew_announcement(p, key, payload, payload_bytes))
+		return;
+	/* Under DDS Security the handshake carries the time, and signs it. */
+	if (!gone && !p->security)
+		payload = apus_ctl_discovery_timed_self(p->discovery, apus_wall_now(),
+							apus_mono_now(), &payload_bytes);
+	put_spdp(p, to, key, payload, payload_bytes, gone, false);
 }
 
 static void announce_client(void *user, const struct apus_dp_addr *to, const struct apus_guid *key,

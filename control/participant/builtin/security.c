@@ -111,6 +111,12 @@ static void announce(void *user, const struct apus_dp_addr *to)
 	out->queue = queue;
 }
 
+static const uint8_t *timed_announcement(void *user, size_t *bytes_out)
+{
+	return apus_ctl_discovery_timed_self(((struct apus_participant *)user)->discovery,
+					     apus_wall_now(), apus_mono_now(), bytes_out);
+}
+
 static void send_unsealed(void *user, const struct apus_dp_addr *to, const uint8_t *bytes,
 			  size_t count)
 {
@@ -128,14 +134,16 @@ static bool admit(void *user, const struct apus_prefix *prefix, const uint8_t *p
 		  size_t bytes, const struct apus_dp_addr *from)
 {
 	struct apus_participant *p = user;
-	const struct apus_ctl_heard heard = {
-		.source = *prefix,
-		.from = apus_ctl_channel_source(p, prefix, from),
-		.bytes = HANDSHAKE_CREDIT_BYTES,
-		.stamp = APUS_WALL_NONE,
-		.is_server = apus_wire_participant_is_server(payload, bytes)};
+	struct apus_ctl_heard heard = {.source = *prefix,
+				       .from = apus_ctl_channel_source(p, prefix, from),
+				       .bytes = HANDSHAKE_CREDIT_BYTES,
+				       .stamp = APUS_WALL_NONE,
+				       .received = apus_wall_now(),
+				       .is_server =
+					       apus_wire_participant_is_server(payload, bytes)};
 	struct apus_wire_participant_record record;
 
+	heard.has_clock = apus_wire_clock_find(payload, bytes, &heard.clock);
 	return apus_wire_participant_decode(payload, bytes, &record) == APUS_WIRE_ACCEPT &&
 	       apus_ctl_discovery_on_participant(p->discovery, &record, &heard, apus_mono_now()) >
 		       0;
@@ -207,7 +215,8 @@ int apus_ctl_security_open(struct apus_participant *p, char *why, size_t why_byt
 		.host = {p, warn, locate, announce, send_unsealed, admit, evict,
 			 apus_ctl_domain_ops(p).greet, rematch, has_participant, has_endpoint,
 			 inform, apus_ctl_rights_review, apus_ctl_rights_repeat_record,
-			 p->config.server_count ? apus_ctl_rendezvous_receive : NULL}};
+			 p->config.server_count ? apus_ctl_rendezvous_receive : NULL,
+			 timed_announcement}};
 	int rc = apus_ctl_find_enclave(p->config.security_enclave, enclave, why, why_bytes);
 
 	if (rc != 0 || !enclave[0])
