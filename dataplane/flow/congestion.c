@@ -1,5 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Passes feedback through the parts of the controller, and derives the window and the pace; see congestion.h. */
+/*
+ * Passes feedback through the parts of the controller, and derives the window and the pace; see congestion.h.
+ *
+ * The modes of the window rule:
+ *
+ *            a queue stands,               a drain finds
+ *            or a cap is set               a foreign queue
+ *      FREE ----------------> STEERING ------------------> COMPETING
+ *        ^                      |    ^-- drains find none ---' |
+ *        '-- no limit for 3 s --+------------------------------'
+ *
+ * The states of the policer test:
+ *
+ *            heavy loss at
+ *            a steady rate             0.3 s without it
+ *      NONE --------------> HOLDING ------------------> PROBING
+ *        ^                    |   ^---- loss returns ----' |
+ *        |                    | the loss persists          |
+ *        |                    v                            |
+ *        +--------------- RELEASING                        |
+ *        '--------------- the cap has grown 30-fold -------'
+ */
 #include "dataplane/flow/congestion/parts.h"
 
 #include "base/invariant.h"

@@ -5,7 +5,7 @@
  *     feedback -> congestion/estimator.c -+-> congestion/window.c  (mode, drain) -+-> congestion.c
  *                                         +-> congestion/policer.c (cap)         -+
  *
- * docs/internals/sender.md has the diagram of the states. The scenes of tests/sim/sender.txt measure the
+ * congestion.c has the diagrams of the states. The scenes of tests/sim/sender.txt measure the
  * controller; docs/internals/simulator.md shows how to compare two versions of a rule.
  */
 #ifndef APUS_DATAPLANE_FLOW_CONGESTION_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The SQLite file of `apus store`. docs/internals/stores.md describes its tables and checksums.
+ * The SQLite file of `apus store`. schema.c describes its tables, and docs/internals/stores.md its checksums.
  *
  * A *topic version* holds the samples that were written with one topic, type, set of partitions and QoS.
  * Versions that differ only in QoS share a *place*, which has the instances and the origins.

@@ -1,5 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables of the store's file, and the upgrades of older files; see sql.h. */
+/*
+ * The tables of the store's file, and the upgrades of older files; see sql.h. A table has one entry for each:
+ *
+ *   shelves    combination of topic, type, partitions and QoS. The hash of the complete TypeObject identifies a type
+ *   samples    KEEP_LAST value or tombstone
+ *   blocks     block of up to 512 KEEP_ALL rows or 32 KiB, of one origin and one commit. record.h has the encoding
+ *   spans      range of consecutive numbers that the blocks hold. A span counts its rows, so a missing block shows
+ *   writers    origin, with up to 128 ranges of damaged numbers, and 128 of *settled* ones, which are values or were
+ *              replaced, expired or removed
+ *   doubts     origin and cause of a doubt
+ *   instances  instance with KEEP_ALL rows: its latest row and its last dispose
+ */
 #include "store/database/sql.h"
 
 #include <apus/stream.h>

@@ -12,7 +12,18 @@
  * which its own subflow goes on. Without members, the group gets a copy of that subflow. Trials back off.
  *
  * This file chooses the place of each reader, an enum apus_dp_group_place, once in each round. The files in
- * reach/ supply the evidence. docs/internals/sender.md has the diagram.
+ * reach/ supply the evidence.
+ *
+ *    .--------------------------> MEMBER
+ *    | echoes       .---------------+-------------------.
+ *    | a probe      | holds the     | is the worst of   | loses or queues more,
+ *    |              v others up     v a congested group v or is not reached
+ *    |            BEHIND          SCOUT -- faster ---> APART <------.
+ *    |              | has           | no faster         | waits     | loses
+ *    |              v caught up     |                   v           |
+ *    '---------- JOINING <----------'                INVITED ---> TRIAL
+ *                   ^                                      echoes   |
+ *                   '-------------- receives the group for 1 s -----'
  */
 #include "dataplane/writer/send/reach/parts.h"
 
