@@ -18,8 +18,16 @@ int feed_open(struct feed *f, struct store *store, const struct topic_version *v
 	const struct apus_endpoint_options o = {
 		s->topic, version->type ? version->type : apus_type_opaque(s->keyed), s->type_name,
 		&qos};
+	struct apus_bytes user_data = {0};
 	int rc;
 
+	if (database_is_unconverted(&store->database, version)) {
+		const struct apus_type *type = catalog_from_files(store->catalog, s->type_name);
+
+		if (!type || publication_differs_in_fast_dds(s, type))
+			user_data = (struct apus_bytes){APUS_FAST_DDS_LAYOUT_DATA,
+							sizeof(APUS_FAST_DDS_LAYOUT_DATA) - 1};
+	}
 	qos.history = APUS_KEEP_ALL;
 	qos.depth = f->is_unfiltered ? APUS_FEED_UNFILTERED : 1;
 	qos.max_blocking_ns = 0;
@@ -29,7 +37,7 @@ int feed_open(struct feed *f, struct store *store, const struct topic_version *v
 	if (!expires)
 		qos.lifespan_ns = APUS_INFINITE_NS;
 	f->progress_ns = session_now_ns();
-	rc = apus_feed_create(store->participant, &o, reader, &f->writer);
+	rc = apus_feed_new(store->participant, &o, reader, user_data, &f->writer);
 	return rc ? rc : apus_writer_set_demote_after(f->writer, APUS_INFINITE_NS);
 }
 

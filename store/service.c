@@ -125,7 +125,6 @@ int store_start(struct store *store, uint32_t max_sample_bytes, bool has_servers
 						  .max_durability = APUS_TRANSIENT,
 						  .type_wait_ns = TYPE_WAIT_NS,
 						  .has_servers = has_servers,
-						  .types_first = true,
 						  .defers_acks = true};
 	store->handler =
 		(struct tap_handler){on_event,  intake_on_end, intake_on_sample,  intake_has_room,

@@ -7,8 +7,11 @@
 #include "control/graph/internal.h"
 
 #include "base/fresh.h"
+#include "control/types/builtin.h"
 #include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"
+
+#include <apus/raw.h>
 
 #define ROS_HASH_DIGITS 64
 
@@ -97,6 +100,9 @@ static const char *layout_conflict(const struct apus_ctl_type_rule *rule,
 		apus_wire_dialect_of(apus_wire_quirks(peer->vendor, peer->product));
 	const struct apus_type *type = own->own ? own->own->local.type : NULL;
 
+	if (type && !rule->is_lenient && apus_ctl_differs_from_builtin(type, other->record))
+		return "the peer has the built-in type of this name, whose members differ; give it your IDL, "
+		       "or override with the setting type_matching = lenient";
 	if (!type || dialect == APUS_WIRE_STANDARD)
 		return NULL;
 	if (!rule->is_lenient && apus_wire_has_narrow_enum(type))
@@ -110,6 +116,38 @@ static const char *layout_conflict(const struct apus_ctl_type_rule *rule,
 	return NULL;
 }
 
+#define KEPT \
+	"the samples were recorded or stored without their type, and have the layout of Fast DDS"
+
+/* For a writer that passes on samples of Fast DDS as they came. Both sides reach the same verdict. */
+static const char *kept_layout_conflict(const struct apus_ctl_endpoint *writer,
+					const struct apus_ctl_endpoint *reader)
+{
+	const struct apus_wire_endpoint_record *w = writer->record;
+	const struct apus_wire_participant_record *peer = &reader->participant->record;
+	const bool is_xcdr2 =
+		w->qos.representation_count && w->qos.representations[0] == APUS_XCDR2;
+
+	if (!apus_user_data_has_fast_dds_layout(apus_wire_endpoint_record_data(w).user_data))
+		return NULL;
+	/* A store tells such samples by the GUID of their first writer, which only a feed passes on. */
+	if (apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES))
+		return w->traits & APUS_TRAIT_FEED ? NULL
+						   : KEPT
+			       ", which a store would forget; replay them with --idl FILE";
+	if (apus_ctl_endpoint_has_trait(reader,
+					is_xcdr2 ? APUS_TRAIT_FAST_XCDR2 : APUS_TRAIT_FAST_XCDR1))
+		return KEPT
+			", which differs for this type; read them with Fast DDS 2, or record or store "
+			"them again with --idl FILE";
+	if (reader->is_local ||
+	    (peer->vendor == APUS_WIRE_VENDOR && peer->product >= APUS_WIRE_PRODUCT(0, 8, 0)) ||
+	    apus_wire_quirks(peer->vendor, peer->product) & APUS_QUIRK_FAST_2_DIALECT ||
+	    apus_type_builtin(apus_wire_record_text(w, w->type)))
+		return NULL;
+	return KEPT ", which this reader may misread; give the replay or store --idl FILE";
+}
+
 const char *apus_ctl_graph_type_conflict(const struct apus_ctl_graph *g,
 					 const struct apus_ctl_endpoint *a,
 					 const struct apus_ctl_endpoint *b)
@@ -119,6 +157,8 @@ const char *apus_ctl_graph_type_conflict(const struct apus_ctl_graph *g,
 
 	if (!conflict && !rule->is_lenient)
 		conflict = a->is_writer ? ros_conflict(a, b) : ros_conflict(b, a);
+	if (!conflict && !rule->is_lenient)
+		conflict = a->is_writer ? kept_layout_conflict(a, b) : kept_layout_conflict(b, a);
 	if (!conflict)
 		conflict = a->own ? layout_conflict(rule, a, b) : layout_conflict(rule, b, a);
 	return conflict;

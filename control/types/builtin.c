@@ -4,6 +4,10 @@
 
 #include "base/atomics.h"
 
+#include <apus/raw.h>
+
+#include <string.h>
+
 /* The order gives the numbers on the wire: only append. Each hash is that of the minimal TypeObject
  * of the IDL in <apus/type.h>; tests/tools/test_honest.py checks them against the IDL compiler. */
 static const struct {
@@ -27,6 +31,40 @@ uint8_t apus_ctl_builtin_type_number(const struct apus_type *type)
 		if (builtins[i].type == type)
 			return (uint8_t)(i + 1);
 	return 0;
+}
+
+const struct apus_type *apus_type_builtin_of_hash(const uint8_t *minimal_hash)
+{
+	for (size_t i = 0; minimal_hash && i < APUS_ARRAY_LENGTH(builtins); i++)
+		if (memcmp(builtins[i].minimal.bytes, minimal_hash, APUS_TYPE_HASH_BYTES) == 0)
+			return builtins[i].type;
+	return NULL;
+}
+
+static bool same_kind(const struct apus_type *own, const struct apus_type *builtin)
+{
+	if (own->kind == APUS_KIND_UINT8)
+		return builtin->kind == APUS_KIND_OCTET;
+	return own->kind == builtin->kind && !apus_type_is_wstring(own) &&
+	       (!builtin->element || same_kind(own->element, builtin->element));
+}
+
+bool apus_ctl_differs_from_builtin(const struct apus_type *type,
+				   const struct apus_wire_endpoint_record *other)
+{
+	const struct apus_type *builtin;
+
+	if (other->builtin_type == 0 || other->builtin_type > APUS_ARRAY_LENGTH(builtins) ||
+	    !type->type_information_bytes)
+		return false;
+	builtin = builtins[other->builtin_type - 1].type;
+	for (uint32_t i = 0; i < type->member_count && i < builtin->member_count; i++) {
+		const struct apus_member *a = &type->members[i], *b = &builtin->members[i];
+
+		if (a->optional || strcmp(a->name, b->name) != 0 || !same_kind(a->type, b->type))
+			return true;
+	}
+	return false;
 }
 
 static const struct apus_wire_type_hash *hash_of(const struct apus_wire_endpoint_record *record)

@@ -16,6 +16,10 @@
 /** The number of a built-in type on the wire, from 1; 0 for any other descriptor. */
 uint8_t apus_ctl_builtin_type_number(const struct apus_type *type);
 
+/** True if `type` comes from IDL, `other` announces a built-in type, and they differ in a member that both have. */
+bool apus_ctl_differs_from_builtin(const struct apus_type *type,
+				   const struct apus_wire_endpoint_record *other);
+
 /** True if both types are known, by their number or their hash, and are the same. */
 bool apus_ctl_same_known_type(const struct apus_wire_endpoint_record *a,
 			      const struct apus_wire_endpoint_record *b);

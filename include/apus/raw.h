@@ -94,7 +94,24 @@ APUS_API int apus_raw_reader_losses(struct apus_raw_reader *reader,
 APUS_API const struct apus_raw_sample *
 apus_raw_sample_standard(const struct apus_raw_sample *sample, const struct apus_type *type);
 
+/** True if Fast DDS may lay a type out otherwise than XTypes, in APUS_XCDR1 or APUS_XCDR2. False for NULL. Any thread. */
+APUS_API bool apus_type_differs_in_fast_dds(const struct apus_type *type, int representation);
+
 /* ---- writing ---- */
+
+/** Ends the USER_DATA, without the NUL, of a writer that passes on samples of Fast DDS unconverted.
+ *  Readers that could misread them do not match it. */
+#define APUS_FAST_DDS_LAYOUT_DATA "apus.layout=fast_dds;"
+
+/** True if a USER_DATA ends so. Any thread. */
+static inline bool apus_user_data_has_fast_dds_layout(struct apus_bytes user_data)
+{
+	const size_t bytes = sizeof(APUS_FAST_DDS_LAYOUT_DATA) - 1;
+
+	return user_data.bytes >= bytes &&
+	       __builtin_memcmp((const char *)user_data.data + user_data.bytes - bytes,
+				APUS_FAST_DDS_LAYOUT_DATA, bytes) == 0;
+}
 
 /**
  * Writes a change as it is. The payload is not checked against the type or against the offered
@@ -123,6 +140,9 @@ APUS_API int apus_raw_key(const struct apus_type *type, const struct apus_raw_sa
 			  struct apus_raw_key_forms *key_out);
 
 /* ---- types that can be stored ---- */
+
+/** The built-in type that has the `minimal_hash` of an endpoint, or NULL. NULL is allowed. Any thread. */
+APUS_API const struct apus_type *apus_type_builtin_of_hash(const uint8_t *minimal_hash);
 
 /**
  * Like apus_type_lookup(), but the descriptor is the caller's and holds the type's TypeObjects in

@@ -211,6 +211,11 @@ enum apus_feed_lack {
 APUS_API int apus_feed_create(struct apus_participant *participant,
 			      const struct apus_endpoint_options *options,
 			      const struct apus_guid *reader, struct apus_writer **feed_out);
+/** As apus_feed_create(), with a USER_DATA, which it copies. */
+APUS_API int apus_feed_new(struct apus_participant *participant,
+			   const struct apus_endpoint_options *options,
+			   const struct apus_guid *reader, struct apus_bytes user_data,
+			   struct apus_writer **feed_out);
 /** As apus_write_raw(), with the sample's `writer` and `seq` as its original identity. */
 APUS_API int apus_feed_write(struct apus_writer *feed, const struct apus_raw_sample *sample,
 			     unsigned tag);

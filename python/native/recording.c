@@ -87,7 +87,8 @@ static bool select_track(struct track *t)
 }
 
 /* Without a topic, all tracks are selected and get their types. Returns a result code. */
-static int open_source(struct source *s, const struct texts *paths, const char *topic)
+static int open_source(struct source *s, const struct texts *paths, const char *topic,
+		       const struct apus_type *type)
 {
 	struct recording *r = &s->recording;
 
@@ -101,6 +102,13 @@ static int open_source(struct source *s, const struct texts *paths, const char *
 		if (strcmp(t->encoding, "cdr") == 0 && (!topic || strcmp(t->name, topic) == 0) &&
 		    !select_track(t))
 			return APUS_ENOMEM;
+	for (const struct track *t = r->tracks; t; t = t->next) {
+		if (t->user && t->is_unconverted &&
+		    publication_differs_in_fast_dds(&t->publication, type)) {
+			complain(PUBLICATION_UNCONVERTED, t->name);
+			return APUS_EINVAL;
+		}
+	}
 	recording_rewind(r, 0, APUS_INFINITE_NS);
 	return 0;
 }
@@ -122,7 +130,7 @@ static PyObject *open_recording(PyObject *Py_UNUSED(module), PyObject *arguments
 	if (s) {
 		h->destroy = destroy;
 		h->entity = s;
-		WITHOUT_GIL(rc = open_source(s, &paths, topic));
+		WITHOUT_GIL(rc = open_source(s, &paths, topic, n ? &n->type : NULL));
 	}
 	free(paths.at);
 	return h ? handle_finish(h, rc, s && s->log ? complaints_of(s) : NULL) : NULL;

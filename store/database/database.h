@@ -395,6 +395,9 @@ void database_visit_origins(struct database *d, const struct topic_version *vers
 			    int64_t after_id,
 			    void (*visit)(void *user, const struct origin *origin), void *user);
 
+/** Whether a version may have samples in the layout of Fast DDS: it has no type, and its place has had such a writer. */
+bool database_is_unconverted(struct database *d, const struct topic_version *version);
+
 /** Most origins are whole logs. A visit that leaves them out keeps a commit waiting for far less time. */
 enum origin_kind {
 	ORIGINS_ALL,

@@ -204,8 +204,15 @@ static void on_origin(void *inspector, const struct origin *o)
 static void complete_types(struct inspector *in)
 {
 	for (struct topic_version *s = in->d.versions; s; s = s->next) {
+		const bool is_unconverted = database_is_unconverted(&in->d, s);
+
 		s->type = s->type ? s->type
 				  : catalog_from_files(in->catalog, s->publication.type_name);
+		if (is_unconverted && publication_differs_in_fast_dds(&s->publication, s->type)) {
+			complain("warning: " PUBLICATION_UNCONVERTED, shown(s->publication.topic));
+			s->type = NULL;
+			continue;
+		}
 		s->type = s->type ? s->type : apus_type_builtin(s->publication.type_name);
 	}
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "toolkit/common/display.h"
+#include "toolkit/common/ros.h"
 #include "toolkit/common/terminal.h"
 
 static struct topic_version *append_version(struct database *d, const struct publication *s)
@@ -158,4 +159,21 @@ struct topic_version *database_version(struct database *d, const struct publicat
 	version->place = place ? place : id;
 	version->type = type;
 	return save_version(d, version) ? version : NULL;
+}
+
+bool database_is_unconverted(struct database *d, const struct topic_version *version)
+{
+	/* A GUID starts with its vendor's id, unless it is that of a stream. */
+	static const char sql[] =
+		"SELECT 1 FROM writers WHERE place = ? AND guid > x'010f' AND guid < x'0110'"
+		" AND substr(guid, 16) IN (x'02', x'03') LIMIT 1";
+	sqlite3_stmt *s;
+	bool is_found;
+
+	if (version->type || ros_owns_topic(version->publication.topic))
+		return false;
+	s = STATEMENT(d, sql, version->place);
+	is_found = sql_next(d, s);
+	sqlite3_reset(s);
+	return is_found;
 }

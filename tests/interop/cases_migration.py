@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """One program of another vendor's system has moved to Apus: nothing is misread or lost in silence."""
 
+import json
 import os
 from pathlib import Path
 
@@ -22,7 +23,7 @@ def peer(world, name, *words):
 
 
 def idl(world, text):
-    path = Path(world.directory, f"type{len(os.listdir(world.directory))}.idl")
+    path = Path(world.directory, f"type{len(list(Path(world.directory).glob('*.idl')))}.idl")
     path.write_text(text + "\n")
     return "--idl", path
 
@@ -71,10 +72,79 @@ def unknown_layout():
         text = "@bit_bound(8) enum Kind { A, B, C, D }; @appendable struct Note { Kind kind; };"
         sub(world, "Notes", text).wait_error("incompatible type Note: Fast DDS-Gen ignores @bit_bound")
         reader = sub(world, "Notes", text, "--set", "type_matching=lenient")
-        world.apus("record", "-o", os.path.join(world.directory, "a.mcap")).wait_error("may be misread later")
+        world.apus("record", "-o", os.path.join(world.directory, "a.mcap")).wait_error("may be unreadable later")
         world.apus("record", "-o", os.path.join(world.directory, "b.mcap"),
                    *idl(world, text)).wait_error("incompatible type Note: Fast DDS-Gen ignores @bit_bound")
         first(reader)
+
+
+@case("migration/kept-without-type")
+def kept_without_type():
+    """Samples that keep the layout of Fast DDS reach only the readers that are sure to read them right."""
+    refusal, plain = "have the layout of Fast DDS", "@appendable struct Note { long length; };"
+
+    def check_readers(world):
+        wide, readers = sub(world, "Notes", NOTE_IDL), [peer(world, "note-fastdds", "sub"), sub(world, "Notes", plain)]
+        wide.wait_error(refusal)
+        equal([first(reader) for reader in readers], [NOTE, {"length": 3}], "the samples")
+        equal(wide.events, [], "samples of a type with a wstring")
+        for process in (wide, *readers):
+            process.stop()
+
+    with World() as world:
+        recording, db = os.path.join(world.directory, "a.mcap"), os.path.join(world.directory, "db")
+        store = world.apus("store", "--db", db)
+        store.wait_error("serving")
+        recorder = world.apus("record", "-o", recording)
+        writer = peer(world, "note-fastdds", "pub")
+        writer.wait_event(lambda event: event.get("acknowledged") == 2, "the acknowledgements", 40)
+        for process in (writer, recorder):
+            process.stop()
+        check_readers(world)
+        store.stop()
+        for words in ((), idl(world, NOTE_IDL)):
+            replay = world.apus("replay", recording, "--wait-matched", 2, "--linger", 90, *DURABLE, *words)
+            check_readers(world)
+            replay.kill()
+        for command in (("info", recording, "--samples"), ("store", "--db", db, "--print")):
+            process = world.apus(*command, *idl(world, NOTE_IDL))
+            process.wait_error(refusal)
+            expect("number" not in str(process.wait()), "a decoded sample")
+        world.apus("store", "--db", db + "2").wait_error("serving")
+        world.apus("replay", recording, "--wait-matched", 1).wait_error("which a store would forget")
+
+
+@case("migration/fast-dds-comes-second")
+def fast_dds_comes_second():
+    """The reader that a recorder has made for another vendor's writer refuses Fast DDS too."""
+    with World() as world:
+        words = idl(world, "@bit_bound(8) enum Kind { A, B, C, D }; @appendable struct Note { Kind kind; };")
+        recorder = world.apus("record", "-o", os.path.join(world.directory, "a.mcap"), *words)
+        world.apus("pub", "Notes", *words, "--set", "announce_types=never", "--qos", "durability=transient",
+                   "--wait-matched", 1, '{"kind":"B"}').wait(code=None)
+        peer(world, "note-fastdds", "pub")
+        recorder.wait_error("incompatible type Note: Fast DDS-Gen ignores @bit_bound")
+
+
+@case("migration/own-shape-type")
+def own_shape_type():
+    """A type that only shares its name with a built-in one is never read as that, nor the other way round."""
+    shape, refusal = {"color": "RED", "x": 1.5, "y": 2.5, "shapesize": 3.5}, "has the built-in type of this name"
+    text = "@final struct ShapeType { @key string<128> color; float x; float y; float shapesize; };"
+    with World() as world:
+        early = world.apus("sub", "Square", *DURABLE, "--json")
+        expect(eventually(lambda: "Square" in str(world.apus("ls", "--json").wait()), 40), "no provisional reader")
+        writer = world.apus("pub", "Square", *idl(world, text), *DURABLE, "--linger", 90, json.dumps(shape))
+        equal([first(early), first(world.apus("sub", "Square", *DURABLE, "--json"))], [shape, shape], "the samples")
+        writer.kill()
+    with World() as world:
+        built_in = world.apus("sub", "In", "--type", "ShapeType", *DURABLE, "--json")
+        world.apus("pub", "In", *idl(world, text), *DURABLE, "--linger", 90, json.dumps(shape)).wait_error(refusal)
+        world.apus("pub", "Out", *DURABLE, "--linger", 90, '{"color":"RED","x":1,"y":2,"shapesize":3}')
+        own = sub(world, "Out", text)
+        own.wait_error(refusal)
+        equal(first(sub(world, "Out", text.replace("float", "long")))["x"], 1, "with the same members")
+        equal(built_in.events + own.events, [], "misread samples")
 
 
 @case("migration/causes")

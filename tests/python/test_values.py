@@ -155,6 +155,17 @@ def test_a_recording_refuses_a_type_that_would_misread_it(desk, start):
             recording.load("T", cls)
 
 
+def test_a_recording_in_the_layout_of_fast_dds_refuses_a_type_that_differs_there(desk, start):
+    sparse = make_dataclass("Q", [("bid", float | None), ("ask", float)])
+    recorder = start("apus", "record", "T", "-o", "run.mcap", "--count", "1")
+    writer = desk.writer("T", sparse, user_data=b"apus.layout=fast_dds;")
+    writer.wait_matched(1, PATIENCE)
+    writer.write(sparse(1, 2))
+    assert recorder.wait(PATIENCE) == 0
+    with pytest.raises(apus.InvalidError, match="layout of Fast DDS"):
+        apus.read_recording("run.mcap").load("T", sparse)
+
+
 def test_a_frame_is_in_the_order_of_its_times(desk):
     writer, reader = connect((desk, desk), Quote)
     table = pandas.DataFrame({"symbol": list("ABAB"), "bid": 0, "size": range(4), "side": 0})

@@ -200,7 +200,7 @@ def left_out(directory):
     path = os.path.join(directory, "short.idl")
     with open(path, "w", encoding="ascii") as out:
         out.write("@final struct ShapeType { @key string<128> color; long x; };\n")
-    sub = start_ready("sub", "Square", "--json", "--count", "2", "--timeout", "15", "--qos",
+    sub = start_ready("sub", "Square", "--type", "ShapeType", "--json", "--count", "2", "--timeout", "15", "--qos",
                       "reliability=reliable")  # one alive, one no_writers
     # Types that are read live to the end of the program: no leak, whatever a sanitizer says.
     code, _, err = run("pub", "Square", '{"color":"BAD","x":1}', "--idl", path, "--wait-matched", "1",

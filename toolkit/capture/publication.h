@@ -50,6 +50,19 @@ const char *publication_qos_text(const struct apus_qos *qos, char text_out[PUBLI
 /** Sets the QoS's data representation to that of a payload. */
 void publication_offer_representation(struct apus_qos *qos, const void *payload, size_t bytes);
 
+/** Whether Fast DDS may lay the samples out otherwise than XTypes, if they have this type. */
+static inline bool publication_differs_in_fast_dds(const struct publication *p,
+						   const struct apus_type *type)
+{
+	return apus_type_differs_in_fast_dds(
+		type, p->qos.representation_count ? p->qos.representations[0] : APUS_XCDR1);
+}
+
+/** Why such samples are not decoded; %s is their topic. */
+#define PUBLICATION_UNCONVERTED                                                                           \
+	"the samples of %s were kept without their type, and have the layout of Fast DDS, which differs " \
+	"for this type; replay or serve them to Fast DDS 2, or record or store them again with --idl FILE"
+
 /** The bytes that a change points to. */
 static inline size_t sample_data_bytes(const struct apus_raw_sample *s)
 {

@@ -587,8 +587,9 @@ static void subscribe(struct tap *t, const struct source *s)
 		qos.ordered_access = true;
 		o.subscriber = t->ordered;
 	}
-	/* With the real type, the library refuses a writer that it could misread. Other versions still match. */
-	if (s->has_dialect && s->type && has_uncertain_width(s->type)) {
+	/* With the real type, the library refuses a writer that it could misread, also a later one. Other
+	 * versions still match. */
+	if (s->type && !ros_owns_topic(o.topic) && has_uncertain_width(s->type)) {
 		sub->unannounced = *s->type;
 		sub->unannounced.type_information = sub->unannounced.type_mapping = NULL;
 		sub->unannounced.type_information_bytes = sub->unannounced.type_mapping_bytes = 0;
@@ -662,8 +663,6 @@ static void resolve(struct tap *t, struct source *s, const struct apus_type *typ
  */
 static void advance_fetches(struct tap *t, int64_t wait_ns)
 {
-	const bool types_first = t->options->types_first || t->options->filter;
-
 	for (struct source **link = &t->untyped, *s; (s = *link);) {
 		const struct apus_type *type = fetch(t, s, wait_ns);
 
@@ -675,8 +674,6 @@ static void advance_fetches(struct tap *t, int64_t wait_ns)
 			continue;
 		}
 		*link = s->next_pending;
-		if (!types_first && !s->has_dialect)
-			subscribe(t, s); /* before the slow search in IDL files */
 		resolve(t, s, type);
 		subscribe(t, s);
 		if (!s->has_begun)

@@ -87,7 +87,6 @@ struct tap_options {
 	uint8_t max_durability;    /**< the most that a reader requests */
 	int64_t type_wait_ns;      /**< how long a writer may take to provide its type */
 	bool has_servers;          /**< writers may be found through Discovery Servers */
-	bool types_first;          /**< search the IDL files, too, before subscribing */
 	bool defers_acks;          /**< see tap_mark() */
 	/** For the sake of order, on_sample may follow the acknowledgement of a writer's own reader, and the changes
 	 *  of an ordered publisher wait for each other. */

@@ -7,7 +7,9 @@
 #include "toolkit/json/base64.h"
 #include "toolkit/mcap/codec.h"
 #include "toolkit/recording/layout.h"
+#include "toolkit/common/display.h"
 #include "toolkit/common/ros.h"
+#include "toolkit/common/terminal.h"
 
 static const char *value_or(const struct mcap_channel *c, const char *key, const char *otherwise)
 {
@@ -106,6 +108,25 @@ static void find_type(const struct track_origin *o, const struct mcap_channel *c
 	t->publication.keyed =
 		keyed ? strcmp(keyed, "true") == 0 : type && apus_type_is_keyed(type);
 	t->type = type && apus_type_is_keyed(type) == t->publication.keyed ? type : NULL;
+	t->is_misread =
+		t->is_unconverted && publication_differs_in_fast_dds(&t->publication, t->type);
+	t->type = t->is_misread ? NULL : t->type;
+}
+
+/* The recorder converts what Fast DDS sends only if it has the type. A GUID starts with its vendor's id. */
+static bool is_unconverted(const struct mcap_channel *c, const struct track *t)
+{
+	const char *text = value_or(c, LAYOUT_POLICY_DATA(0), "");
+	uint8_t *data = malloc(strlen(text) + 1);
+	size_t bytes;
+	const bool is_marked =
+		data && base64_decode(text, strlen(text), data, &bytes) &&
+		apus_user_data_has_fast_dds_layout((struct apus_bytes){data, (uint32_t)bytes});
+
+	free(data);
+	return is_marked || (strncmp(t->writer, "010f", 4) == 0 &&
+			     !mcap_channel_value(c, LAYOUT_TYPE_INFORMATION) &&
+			     !ros_owns_topic(t->publication.topic));
 }
 
 void track_free(struct track *t)
@@ -176,6 +197,7 @@ static struct track *make_track(const struct track_origin *o, const struct mcap_
 	    t->schema_encoding &&
 	    publication_init(&t->publication, value_or(c, LAYOUT_TOPIC, topic),
 			     value_or(c, LAYOUT_TYPE, type_name), false, &words.qos)) {
+		t->is_unconverted = is_unconverted(c, t);
 		if (o->catalog)
 			find_type(o, c, t);
 		t->digest = digest_of(t);
@@ -210,5 +232,7 @@ struct track *track_of(struct track **list, const struct track_origin *o,
 			return known;
 		}
 	}
+	if (t && t->is_misread)
+		complain("warning: " PUBLICATION_UNCONVERTED, shown(t->name));
 	return t ? *link = t : NULL;
 }

@@ -23,9 +23,11 @@ struct track {
 	char *schema_name, *schema_encoding; /**< "" without a schema */
 	const struct apus_type *type;        /**< NULL: unknown */
 	bool builtin_type;                   /**< the writer itself did not announce this type */
-	bool is_ros;   /**< the file has the names of ROS, and not those on the wire */
-	bool ros_type; /**< the type comes from a schema or the files of ROS */
-	bool bad_qos;  /**< the recorded QoS is malformed */
+	bool is_ros;         /**< the file has the names of ROS, and not those on the wire */
+	bool ros_type;       /**< the type comes from a schema or the files of ROS */
+	bool is_unconverted; /**< the samples have the layout of Fast DDS */
+	bool is_misread; /**< so the type that was found does not fit them, and `type` is NULL */
+	bool bad_qos;    /**< the recorded QoS is malformed */
 	char ros_hash[APUS_ROS_HASH_BYTES]; /**< as recorded; "" if unknown */
 	uint32_t digest; /**< of what tells tracks apart, to find one among thousands */
 	uint64_t sample_count, event_count; /**< as the index or the scan says */

@@ -22,6 +22,8 @@
 
 #include "tools/apus/commands.h"
 #include "toolkit/common/endpoint.h"
+#include <apus/raw.h>
+
 #include "tools/apus/meter.h"
 #include "tools/apus/printer.h"
 #include "tools/apus/unmatched.h"
@@ -273,8 +275,9 @@ struct other_writer {
 	const struct subscriber *s;
 	struct apus_guid own, guid;
 	char type_name[256];
-	bool any;   /* writer at all */
-	bool found; /* and of another type */
+	bool any;     /* writer at all */
+	bool found;   /* and of another type */
+	bool has_own; /* it announces a type that is not a built-in one */
 };
 
 /* Nobody has named the type, and nothing has come yet that shows it. */
@@ -293,7 +296,9 @@ static bool look_for_other(const struct apus_endpoint_info *e, void *user)
 	    apus_endpoint_info_feeds_another(e, &o->own))
 		return true;
 	o->any = true;
-	o->found = strcmp(e->type_name, o->s->type->name) != 0;
+	o->has_own = e->complete_hash && !apus_type_builtin_of_hash(e->minimal_hash);
+	o->found = strcmp(e->type_name, o->s->type->name) != 0 ||
+		   (o->has_own && o->s->type == apus_type_builtin(e->type_name));
 	o->guid = e->guid;
 	snprintf(o->type_name, sizeof(o->type_name), "%s", e->type_name);
 	return false;
@@ -388,10 +393,15 @@ static int follow_writer(struct subscriber *s)
 	apus_visit_endpoints(s->session.participant, look_for_other, &other);
 	if (!other.found)
 		return keep_guess(s, other.any);
-	/* A user's type may have the name of a built-in one. A failed look-up leaves the built-in one. */
-	type = apus_type_builtin(other.type_name);
-	rc = apus_type_lookup(s->session.participant, &other.guid, LOOKUP_NS, &type);
-	if (rc != 0 && !type) {
+	/* A user's type may have the name of a built-in one. */
+	type = other.has_own ? NULL : apus_type_builtin(other.type_name);
+	rc = type ? 0 : apus_type_lookup(s->session.participant, &other.guid, LOOKUP_NS, &type);
+	/* A reader of that name may hold samples of this writer, and would misread them. */
+	if (s->reader && (rc == 0 || strcmp(other.type_name, s->type->name) == 0)) {
+		apus_reader_destroy(s->reader);
+		s->reader = NULL;
+	}
+	if (rc != 0) {
 		complain(
 			"cannot get type %s from the writer of topic %s (%s); pass its definition with --idl FILE",
 			other.type_name, s->topic, apus_strerror(rc));
@@ -403,10 +413,7 @@ static int follow_writer(struct subscriber *s)
 	}
 	if (!printer_set_type(&s->printer, type))
 		return complain_failed("no memory");
-	if (s->reader)
-		apus_reader_destroy(s->reader);
 	stop_waiting(s);
-	s->reader = NULL;
 	s->type = type;
 	/* XCDR1 is what a writer offers by default; what is not final may come as XCDR2 only. Both are read. */
 	return open_reader(s);
@@ -436,7 +443,11 @@ static int receive(struct subscriber *s)
 			wake = s->bookmark.due_ns;
 		session_wait(&s->session, s->watch ? s->writer_fd : apus_reader_fd(s->reader),
 			     until < wake ? until : wake);
-		rc = drain(s, s->list.path && until < wake ? until : wake);
+		/* A provisional reader prints nothing before its writer's type is checked. */
+		if (s->watch && s->reader)
+			rc = follow_writer(s);
+		if (rc == EXIT_DONE)
+			rc = drain(s, s->list.path && until < wake ? until : wake);
 		watch_file_follow(&s->list, s->reader);
 		if (rc == EXIT_DONE && resumes(s) && s->reader &&
 		    session_now_ns() >= s->bookmark.due_ns)

@@ -94,7 +94,8 @@ static int join_publisher(const struct player *p, struct apus_publisher **publis
 
 static int create_writer(struct player *p, struct apus_writer_options o)
 {
-	static uint8_t decoded[POLICY_DATA_COUNT][APUS_ENDPOINT_DATA_BYTES_MAX + 2];
+	static const char mark[] = APUS_FAST_DDS_LAYOUT_DATA;
+	static uint8_t decoded[POLICY_DATA_COUNT][APUS_ENDPOINT_DATA_BYTES_MAX + 2 + sizeof(mark)];
 	struct apus_bytes policies[POLICY_DATA_COUNT] = {{0}};
 	char ros_data[ROS_USER_DATA_BYTES];
 	const int rc = join_publisher(p, &o.publisher);
@@ -113,6 +114,13 @@ static int create_writer(struct player *p, struct apus_writer_options o)
 		else
 			complain("warning: %s of topic %s is malformed or too long; it is left out",
 				 LAYOUT_POLICY_DATA(i), shown(p->track->name));
+	}
+	/* The recording of a replay has the mark already. With a type, it no longer holds. */
+	if (apus_user_data_has_fast_dds_layout(policies[0]))
+		policies[0].bytes -= sizeof(mark) - 1;
+	if (p->track->is_unconverted && !p->track->type && !p->track->is_ros) {
+		memcpy(decoded[0] + policies[0].bytes, mark, sizeof(mark));
+		policies[0] = (struct apus_bytes){decoded[0], policies[0].bytes + sizeof(mark) - 1};
 	}
 	o.data = &(struct apus_endpoint_data){policies[0], policies[1], policies[2]};
 	return rc ? rc : apus_writer_new(p->options.participant, &o, &p->writer);

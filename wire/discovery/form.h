@@ -29,9 +29,11 @@ enum apus_wire_trait {
 	APUS_TRAIT_STORES = 1 << 6,           /**< a reader that acknowledges after a commit */
 	/** Readers: writers drop its samples rather than wait. */
 	APUS_TRAIT_NEVER_BLOCKS = 1 << 7,
-	APUS_TRAIT_RECORDS = 1 << 8,         /**< a reader that wants the replies to all clients */
-	APUS_TRAIT_STORES_ONLY = 1 << 9,     /**< a writer that only stores can hold up */
-	APUS_TRAIT_LONG_HISTORY = 1 << 10,   /**< a KEEP_ALL reader beyond the usual length */
+	APUS_TRAIT_RECORDS = 1 << 8,       /**< a reader that wants the replies to all clients */
+	APUS_TRAIT_STORES_ONLY = 1 << 9,   /**< a writer that only stores can hold up */
+	APUS_TRAIT_LONG_HISTORY = 1 << 10, /**< a KEEP_ALL reader beyond the usual length */
+	APUS_TRAIT_FAST_XCDR1 = 1 << 11,   /**< a reader whose type Fast DDS lays out differently */
+	APUS_TRAIT_FAST_XCDR2 = 1 << 12,   /**< the same in XCDR2 */
 	APUS_TRAIT_NO_AUTODISPOSE = 1 << 15, /**< from APUS_PID_CYCLONE_AUTODISPOSE */
 };
 
@@ -39,10 +41,11 @@ enum apus_wire_trait {
 #define APUS_WIRE_KEEP_ALL_SAMPLES 1024u
 
 /** The traits that Apus peers read. */
-#define APUS_TRAITS_FOR_PEERS                                                    \
-	(APUS_TRAIT_FEED | APUS_TRAIT_TAKES_IDENTITIES | APUS_TRAIT_STORES |     \
-	 APUS_TRAIT_NEVER_BLOCKS | APUS_TRAIT_RECORDS | APUS_TRAIT_STORES_ONLY | \
-	 APUS_TRAIT_LONG_HISTORY | APUS_TRAIT_NO_AUTODISPOSE)
+#define APUS_TRAITS_FOR_PEERS                                                      \
+	(APUS_TRAIT_FEED | APUS_TRAIT_TAKES_IDENTITIES | APUS_TRAIT_STORES |       \
+	 APUS_TRAIT_NEVER_BLOCKS | APUS_TRAIT_RECORDS | APUS_TRAIT_STORES_ONLY |   \
+	 APUS_TRAIT_LONG_HISTORY | APUS_TRAIT_FAST_XCDR1 | APUS_TRAIT_FAST_XCDR2 | \
+	 APUS_TRAIT_NO_AUTODISPOSE)
 
 /** Begins the GROUP_DATA of a reader that asks the stores for the holes of its streams. */
 #define APUS_WIRE_REPAIR_MARK "apus.repair=1;"

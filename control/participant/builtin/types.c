@@ -14,8 +14,11 @@
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/builtin/question.h"
 #include "control/types/traits.h"
+#include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"
 #include "wire/rtps/quirks.h"
+
+#include <apus/raw.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -385,6 +388,13 @@ int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type 
 	return rc;
 }
 
+bool apus_type_differs_in_fast_dds(const struct apus_type *type, int representation)
+{
+	return type && (apus_wire_has_narrow_enum(type) ||
+			apus_wire_needs_translation(type, APUS_WIRE_FAST_DDS_2, representation) ||
+			apus_wire_needs_translation(type, APUS_WIRE_FAST_DDS_3, representation));
+}
+
 void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_type *type,
 				struct apus_wire_endpoint_record *record)
 {
@@ -396,6 +406,10 @@ void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_ty
 		(apus_ctl_type_traits(p->builtin->types, type) | APUS_TRAITS_FOR_PEERS) & wanted;
 	if (!record->is_writer && p->config.reader_never_blocks && !(wanted & APUS_TRAIT_STORES))
 		record->traits |= APUS_TRAIT_NEVER_BLOCKS;
+	if (!record->is_writer && apus_type_differs_in_fast_dds(type, APUS_XCDR1))
+		record->traits |= APUS_TRAIT_FAST_XCDR1;
+	if (!record->is_writer && apus_type_differs_in_fast_dds(type, APUS_XCDR2))
+		record->traits |= APUS_TRAIT_FAST_XCDR2;
 	if (p->config.announce_types == APUS_CTL_ANNOUNCE_NEVER || apus_type_has_stand_in(type)) {
 		record->types = (struct apus_wire_type_information){0};
 		record->information_bytes = 0;

@@ -89,7 +89,14 @@ int apus_feed_create(struct apus_participant *participant,
 		     const struct apus_endpoint_options *options, const struct apus_guid *reader,
 		     struct apus_writer **feed_out)
 {
-	const struct apus_endpoint_data data = {.group_data = {reader, sizeof(*reader)}};
+	return apus_feed_new(participant, options, reader, (struct apus_bytes){0}, feed_out);
+}
+
+int apus_feed_new(struct apus_participant *participant, const struct apus_endpoint_options *options,
+		  const struct apus_guid *reader, struct apus_bytes user_data,
+		  struct apus_writer **feed_out)
+{
+	const struct apus_endpoint_data data = {user_data, .group_data = {reader, sizeof(*reader)}};
 	struct apus_writer_options o;
 
 	if (!options || !reader)

@@ -107,7 +107,7 @@ static void warn_of_layout(struct apus_raw_reader *r, bool *has_warned,
 	if (cause)
 		apus_warn_once(has_warned,
 			       "reader \"%s\": the samples of the Fast DDS writer " APUS_GUID_FORMAT
-			       " may be misread later: %s",
+			       " may be unreadable later: %s",
 			       r->topic, APUS_GUID_ARGS(s->writer), cause);
 }
 
