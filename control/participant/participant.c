@@ -956,7 +956,7 @@ int apus_participant_destroy(struct apus_participant *participant)
 		return 0;
 	return apus_fail(
 		APUS_ELOST,
-		"writer \"%s\" has given up on samples that a reader still lacked; call apus_writer_wait_acked() first, or raise writer.linger",
+		"writer \"%s\" has given up on samples that a reader still lacked; call apus_writer_wait_acked() first, or set writer.linger = inf",
 		topic);
 }
 

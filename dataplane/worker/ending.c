@@ -147,6 +147,17 @@ static int64_t progress_ns(const struct apus_dp_writer *w, const struct apus_dp_
 		       MAX(s->acked_at.ns, began.ns) + sample_ns));
 }
 
+/* A reader that still answers may be at work on its latest batch, so it gets a longer pause. */
+static int64_t awaited_until_ns(const struct apus_dp_writer *w,
+				const struct apus_dp_writer_state *s, struct apus_mono began)
+{
+	const int64_t moved_ns = progress_ns(w, s, began), linger_ns = w->worker->config.linger_ns;
+	const int64_t heard_ns = MAX(s->silence.since.ns, s->net.heard.ns);
+
+	return MIN(MAX(moved_ns, heard_ns) + linger_ns,
+		   moved_ns + MAX(linger_ns, STANDSTILL_MAX_NS));
+}
+
 struct apus_mono apus_dp_progress_deadline(const struct apus_dp_writer *w,
 					   const struct apus_dp_ending *e)
 {
@@ -158,10 +169,8 @@ struct apus_mono apus_dp_progress_deadline(const struct apus_dp_writer *w,
 	APUS_DP_EACH_MATCH (s, w)
 		if (apus_dp_is_reliable(s) && !s->match->never_blocks && !s->demoted &&
 		    counts(s, e) && apus_dp_writer_acked_by(w, s) < last)
-			latest.ns = MAX(latest.ns, progress_ns(w, s, e->began));
-	return latest.ns
-		       ? apus_mono_min(apus_mono_add(latest, w->worker->config.linger_ns), e->limit)
-		       : latest;
+			latest.ns = MAX(latest.ns, awaited_until_ns(w, s, e->began));
+	return apus_mono_min(latest, e->limit);
 }
 
 /* Returns what has not left yet, of the samples up to e->last. */
@@ -216,8 +225,8 @@ void apus_dp_warn_of_rest(const struct apus_dp_writer *w, enum apus_dp_end kind,
 	static const char *const calls[] = {": a flush has left samples behind", " is deleted",
 					    ": the process exits"};
 	static const char *const causes[] = {
-		", and queued samples are lost; call apus_writer_wait_acked() first, or raise writer.linger",
-		" unacknowledged samples; call apus_writer_wait_acked() first, or raise writer.linger",
+		", and queued samples are lost; call apus_writer_wait_acked() first, or set writer.linger = inf",
+		" unacknowledged samples; call apus_writer_wait_acked() first, or set writer.linger = inf",
 		", and a reader on this host has not answered, so it may lose all samples; check that its process runs, or set shm = on",
 		" while best-effort samples wait for a slow link; raise writer.linger, or write less",
 		" for a slow path, or for a slow, silent or full reader. To end with _exit(), call apus_writer_wait_acked() first, or raise max_blocking_ns and writer.linger"};

@@ -4,6 +4,9 @@
 
 #include "dataplane/writer/log.h"
 
+/* An ending tells a busy reader from a frozen one by its answers, within 500 ms. */
+#define PROBE_MAX_NS (125 * APUS_NS_PER_MS)
+
 static uint64_t mix(uint64_t hash, uint64_t value)
 {
 	return hash * UINT64_C(0x9e3779b97f4a7c15) + value;
@@ -55,7 +58,8 @@ static void judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state 
 		return;
 	if (!q->asks) {
 		*q = (struct apus_dp_writer_silence){1, now};
-	} else if ((now.ns - q->since.ns) / q->asks >= apus_dp_writer_demote_ns(w) / 4) {
+	} else if ((now.ns - q->since.ns) / q->asks >=
+		   apus_seq_min(apus_dp_writer_demote_ns(w) / 4, PROBE_MAX_NS)) {
 		q->asks++;
 		/* Relaxed: as above; the ready bit orders it. */
 		apus_shm_store(&s->host.shm->page->asked, (uint64_t)q->since.ns, relaxed);

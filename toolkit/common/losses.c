@@ -55,7 +55,7 @@ static const char *remedy_on_the_way(const struct reader_losses *l)
 	if (l->is_durable)
 		return "no writer or store could supply them; see the warnings above, or else give "
 		       "the writer history=keep_all and let it wait for acknowledgements";
-	return "a writer replaced them, gave them up or ended before they arrived; give it "
+	return "a writer replaced them, gave them up, ended or was cut off for a lease; give it "
 	       "history=keep_all, and let it wait for acknowledgements (it does not wait for "
 	       "--never-block)";
 }
@@ -105,9 +105,9 @@ int losses_check_writer(struct apus_writer *writer)
 	apus_log_flush();
 	if (first_missed > 0 && first_missed <= written)
 		return complain_failed(
-			"topic %s: a reliable reader died, and has not acknowledged "
+			"topic %s: a reliable reader died, or was cut off, and has not acknowledged "
 			"the last %" PRIu64 " of %" PRIu64
-			" samples; restart it, and write them again unless a store has them",
+			" samples; write them again, unless it has returned and has them, or a store does",
 			apus_writer_topic(writer), written - first_missed + 1, written);
 	if (given_up > 0)
 		return complain_failed("topic %s: %" PRIu64

@@ -235,6 +235,38 @@ static void a_reader_that_has_not_moved_yet_is_awaited_too(void **state)
 	}
 }
 
+static void a_reader_that_still_answers_may_pause_longer(void **state)
+{
+	/* When the reader has last answered, and when the wait ends: in ms after its last progress. */
+	static const int64_t rows[][2] = {{0, 500}, {1000, 1500}, {9000, 3000}};
+	struct apus_participant *sender = join(NULL, NULL), *receiver = join(NULL, NULL);
+	struct apus_reader *r = short_reader(receiver, 115);
+	struct apus_writer *w = write_backlog(sender, 115);
+	const struct apus_dp_ending e = {APUS_DP_DELETION, .last = BACKLOG, .limit = {INT64_MAX}};
+	const struct apus_mono now = apus_mono_now();
+
+	(void)state;
+	apus_dp_writer_turn(w);
+	APUS_DP_EACH_MATCH (s, w->dp) {
+		const struct apus_dp_writer_state real = *s;
+
+		for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++) {
+			s->acked_at = now;
+			s->net.heard = s->silence.since =
+				apus_mono_add(now, rows[i][0] * APUS_NS_PER_MS);
+			assert_int_equal(apus_dp_progress_deadline(w->dp, &e).ns - now.ns,
+					 rows[i][1] * APUS_NS_PER_MS);
+		}
+		*s = real;
+	}
+	assert_int_equal(w->dp->readers.shm_count, 1);
+	apus_dp_worker_end_turn(w->worker);
+	for (uint32_t n = 0; n < BACKLOG; n++)
+		expect_sample(r, n);
+	assert_int_equal(apus_participant_destroy(sender), 0);
+	assert_int_equal(apus_participant_destroy(receiver), 0);
+}
+
 static void readers_that_cannot_block_are_no_error(void **state)
 {
 	struct apus_participant *sender = join("writer.linger", "0ns");
@@ -405,6 +437,7 @@ int main(void)
 		cmocka_unit_test(a_participant_reports_that_it_has_given_up),
 		cmocka_unit_test(a_set_linger_and_a_reader_that_never_blocks_keep_the_bound),
 		cmocka_unit_test(a_reader_that_has_not_moved_yet_is_awaited_too),
+		cmocka_unit_test(a_reader_that_still_answers_may_pause_longer),
 		cmocka_unit_test(readers_that_cannot_block_are_no_error),
 		cmocka_unit_test(visitors_of_another_topic_do_not_prolong_a_deletion),
 		cmocka_unit_test(whatever_shows_an_idle_match_sets_it_up),
