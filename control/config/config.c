@@ -338,6 +338,10 @@ int apus_ctl_setting_store(struct apus_ctl_config *config, const struct apus_ctl
 		config->is_set[s - apus_ctl_settings] = !is_auto_limit(s, value);
 		return 0;
 	}
+	if (s->kind == APUS_CTL_KIND_TEXT && !printable(value))
+		return complain(to,
+				"%s: the value has a tab or another control character; remove it",
+				s->shown.name);
 	if (s->kind == APUS_CTL_KIND_DURATION)
 		return complain(
 			to,

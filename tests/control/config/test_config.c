@@ -312,7 +312,9 @@ static void more_items_than_fit_are_refused(void **state)
 	assert_int_equal(apus_config_set(config, "participant.name", text, NULL, 0), APUS_EINVAL);
 	text[255] = 0;
 	assert_int_equal(apus_config_set(config, "participant.name", text, NULL, 0), 0);
-	assert_int_equal(apus_config_set(config, "participant.name", "a\nb", NULL, 0), APUS_EINVAL);
+	assert_int_equal(apus_config_set(config, "participant.name", "a\nb", text, sizeof(text)),
+			 APUS_EINVAL);
+	assert_non_null(strstr(text, "control character"));
 	apus_config_destroy(config);
 }
 
