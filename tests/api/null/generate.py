@@ -47,6 +47,8 @@ def usable(parameter):
         return '"id = 1"' if parameter.endswith('expression') else '"id"'
     if '*' in parameter or '[' in parameter:
         return 'zeros()'
+    if parameter.startswith('struct '):
+        return f'({parameter.rsplit(" ", 1)[0]}){{0}}'
     return '1' if re.search(r' (max|count|value_count)$', parameter) else '0'
 
 
