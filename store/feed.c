@@ -6,6 +6,7 @@
 
 #include <apus/status.h>
 
+#include "base/shared/fast_dds_layout.h"
 #include "toolkit/common/session.h"
 
 #define POLL_MAX_NS (50 * NS_PER_MS)

@@ -7,6 +7,7 @@
 #include "control/graph/internal.h"
 
 #include "base/fresh.h"
+#include "base/shared/fast_dds_layout.h"
 #include "control/types/builtin.h"
 #include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"

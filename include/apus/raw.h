@@ -99,20 +99,6 @@ APUS_API bool apus_type_differs_in_fast_dds(const struct apus_type *type, int re
 
 /* ---- writing ---- */
 
-/** Ends the USER_DATA, without the NUL, of a writer that passes on samples of Fast DDS unconverted.
- *  Readers that could misread them do not match it. */
-#define APUS_FAST_DDS_LAYOUT_DATA "apus.layout=fast_dds;"
-
-/** True if a USER_DATA ends so. Any thread. */
-static inline bool apus_user_data_has_fast_dds_layout(struct apus_bytes user_data)
-{
-	const size_t bytes = sizeof(APUS_FAST_DDS_LAYOUT_DATA) - 1;
-
-	return user_data.bytes >= bytes &&
-	       __builtin_memcmp((const char *)user_data.data + user_data.bytes - bytes,
-				APUS_FAST_DDS_LAYOUT_DATA, bytes) == 0;
-}
-
 /**
  * Writes a change as it is. The payload is not checked against the type or against the offered
  * representation. A writer with a real type takes the instance from the payload. An opaque writer

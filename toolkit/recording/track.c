@@ -2,6 +2,7 @@
 /* The tracks of a recording; see track.h. */
 #include "toolkit/recording/track.h"
 
+#include "base/shared/fast_dds_layout.h"
 #include "toolkit/bag/db3.h"
 #include "toolkit/bag/profiles.h"
 #include "toolkit/json/base64.h"

@@ -8,6 +8,7 @@
 #include <apus/log.h>
 #include <apus/user_data.h>
 
+#include "base/shared/fast_dds_layout.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/terminal.h"
 #include "toolkit/json/base64.h"
