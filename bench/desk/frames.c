@@ -46,7 +46,8 @@ void carrier_match(bool is_reader)
 {
 	(void)is_reader;
 	for (struct rte_eth_link link = {0}; !link.link_status; usleep(1000))
-		(void)rte_eth_link_get_nowait(port, &link);
+		if (rte_eth_link_get_nowait(port, &link) != 0)
+			die("the port does not report its link");
 	carrier_read(); /* a memif's client offers its buffers only now */
 }
 
