@@ -323,7 +323,7 @@ static void test_waits_while_others_are_taken(void **state)
 	assert_int_equal(wire_write(&f.p, &f.e, "RED", 1, APUS_ALIVE), 0);
 	wire_run(&f.p, APUS_NS_PER_MS);
 	now = f.p.now;
-	f.e.reader->worker->poller.since = now;
+	f.e.reader->worker->poller.polled_at = apus_mono_add(now, APUS_DP_LATE_NS);
 	f.e.reader->config.lent_max = 2 * f.in.lend_max; /* its own places are never short here */
 	/* Relaxed: one thread. */
 	atomic_store_explicit(&f.in.lent, f.in.lend_max, memory_order_relaxed);
