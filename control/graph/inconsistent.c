@@ -120,12 +120,12 @@ static const char *layout_conflict(const struct apus_ctl_type_rule *rule,
 #define KEPT \
 	"the samples were recorded or stored without their type, and have the layout of Fast DDS"
 
-/* For a writer that passes on samples of Fast DDS as they came. Both sides reach the same verdict. */
+/* For a writer that passes on samples of Fast DDS as they came. Both sides reach the same verdict. Another vendor's
+ * reader gets the bytes that it would get from Fast DDS itself. */
 static const char *kept_layout_conflict(const struct apus_ctl_endpoint *writer,
 					const struct apus_ctl_endpoint *reader)
 {
 	const struct apus_wire_endpoint_record *w = writer->record;
-	const struct apus_wire_participant_record *peer = &reader->participant->record;
 	const bool is_xcdr2 =
 		w->qos.representation_count && w->qos.representations[0] == APUS_XCDR2;
 
@@ -141,12 +141,7 @@ static const char *kept_layout_conflict(const struct apus_ctl_endpoint *writer,
 		return KEPT
 			", which differs for this type; read them with Fast DDS 2, or record or store "
 			"them again with --idl FILE";
-	if (reader->is_local ||
-	    (peer->vendor == APUS_WIRE_VENDOR && peer->product >= APUS_WIRE_PRODUCT(0, 8, 0)) ||
-	    apus_wire_quirks(peer->vendor, peer->product) & APUS_QUIRK_FAST_2_DIALECT ||
-	    apus_type_builtin(apus_wire_record_text(w, w->type)))
-		return NULL;
-	return KEPT ", which this reader may misread; give the replay or store --idl FILE";
+	return NULL;
 }
 
 const char *apus_ctl_graph_type_conflict(const struct apus_ctl_graph *g,

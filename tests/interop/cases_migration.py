@@ -80,7 +80,7 @@ def unknown_layout():
 
 @case("migration/kept-without-type")
 def kept_without_type():
-    """Samples that keep the layout of Fast DDS reach only the readers that are sure to read them right."""
+    """Samples that keep the layout of Fast DDS do not reach an Apus reader that would misread them."""
     refusal, plain = "have the layout of Fast DDS", "@appendable struct Note { long length; };"
 
     def check_readers(world):
