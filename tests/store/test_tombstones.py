@@ -228,10 +228,13 @@ def test_stores_and_readers_say_when_the_tombstones_do_not_fit(rig):
     store.says("has no room")
     holds(rig, 0)
     assert 800 < tombstones(rig) < 1100
+    wait_for(lambda: ask(rig, "SELECT count(*) FROM writers WHERE NOT ended") == 1, "the jobs' departure")
     store.kill()
     start_store(rig, *BRIEF, "--max-size", "1M")
     for sub in (listen(rig, LATEST), listen(rig, LOG)):
         sub.says("values of a running writer").kill()
+    writer.feed(shape(colors[1], 1))  # a store records a departure only if it has met the writer
+    wait_for(lambda: ask(rig, "SELECT max(heard_seq) FROM writers") == 1201, "the writer's sample")
     writer.kill()
     wait_for(lambda: ask(rig, "SELECT min(ended) FROM writers"), "departure")
     rig.publish("Square", [shape("RED", 3)], qos=PERSISTENT)
