@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writes with `send.thread = worker`: the records in a writer's ring (worker/write_ring.h). */
+#include "base/list.h"
 #include "base/error.h"
 #include "dataplane/api/write.h"
 #include "wire/cdr/cdr.h"
@@ -338,11 +339,8 @@ int apus_dp_write_ring_create(struct apus_writer *w, uint32_t least_bytes)
 		return APUS_ENOMEM;
 	}
 	apus_dp_writer_turn(w);
-	ring->link = &w->worker->write_rings;
-	ring->next = *ring->link;
-	if (ring->next)
-		ring->next->link = &ring->next;
-	w->worker->write_rings = w->dp->ring = w->ring = ring;
+	APUS_DLIST_PUSH(w->worker->write_rings, ring, next, link);
+	w->dp->ring = w->ring = ring;
 	apus_dp_worker_end_turn(w->worker);
 	return 0;
 }
@@ -354,9 +352,7 @@ void apus_dp_write_ring_destroy(struct apus_writer *w)
 	if (!ring)
 		return;
 	apus_dp_writer_turn(w);
-	*ring->link = ring->next;
-	if (ring->next)
-		ring->next->link = ring->link;
+	APUS_DLIST_REMOVE(ring, next, link);
 	apus_dp_target_forget(&w->worker->busy_rings, &ring->watch);
 	w->dp->ring = w->ring = NULL;
 	apus_dp_worker_end_turn(w->worker);

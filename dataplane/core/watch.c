@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Watches and targets; see watch.h for who may call what, and for the order that loses no wake-up. */
 #include "dataplane/core/watch.h"
+#include "base/list.h"
 #include "base/shared/cancel.h"
 
 #include <string.h>
@@ -174,15 +175,9 @@ void apus_dp_watched_set(struct apus_dp_watched *watched, struct apus_dp_watch *
 	if (watch->sees_logs)
 		watched->seeing_count += (uint32_t)((mask != 0) - (watch->mask != 0));
 	if (!watch->mask && mask) {
-		watch->next = watched->first;
-		watch->link = &watched->first;
-		if (watch->next)
-			watch->next->link = &watch->next;
-		watched->first = watch;
+		APUS_DLIST_PUSH(watched->first, watch, next, link);
 	} else if (watch->mask && !mask) {
-		*watch->link = watch->next;
-		if (watch->next)
-			watch->next->link = watch->link;
+		APUS_DLIST_REMOVE(watch, next, link);
 		watch->next = NULL;
 	}
 	watch->mask = mask;

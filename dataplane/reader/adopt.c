@@ -3,6 +3,7 @@
  * A reader applies a new snapshot. It merges its matches with those of the snapshot (both are sorted
  * by GUID), or looks up those of a partial snapshot. It also tests the samples that it has against a new filter.
  */
+#include "base/list.h"
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
@@ -46,9 +47,7 @@ static void end_match(struct apus_dp_reader_state *s, bool has_parted, struct ap
 	r->worker->other_matches--;
 	r->room.promised -= s->promised;
 	apus_dp_wheel_cancel(&r->worker->wheel, &s->net.timer);
-	*s->chain_link = s->chain_next;
-	if (s->chain_next)
-		s->chain_next->chain_link = s->chain_link;
+	APUS_DLIST_REMOVE(s, chain_next, chain_link);
 	if (!r->config.sink)
 		apus_dp_inbox_unmatch(&r->inbox, s->slot, now);
 }
@@ -83,10 +82,7 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	s->net.tallies.matched = published;
 	s->net.spooled_from = r->spooled_from;
 	apus_dp_outage_resume(s, m);
-	s->chain_link = apus_dp_writer_bucket(r->worker, &s->guid);
-	APUS_LIST_PUSH(*s->chain_link, s, chain_next);
-	if (s->chain_next)
-		s->chain_next->chain_link = &s->chain_next;
+	APUS_DLIST_PUSH(*apus_dp_writer_bucket(r->worker, &s->guid), s, chain_next, chain_link);
 	r->worker->other_matches++;
 	return s;
 }

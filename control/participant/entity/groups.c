@@ -2,6 +2,7 @@
 /* Publishers and subscribers: their life, and how endpoints join them (include/apus/group.h). */
 #include "control/participant/entity/entities.h"
 
+#include "base/list.h"
 #include "base/shared/cancel.h"
 #include "base/error.h"
 
@@ -48,11 +49,7 @@ int apus_publisher_create(struct apus_participant *participant,
 	g->fork_count = participant->fork_count;
 	pthread_mutex_lock(&participant->lock);
 	g->dp.eid.value = (++participant->entities->group_key & 0xffffff) << 8 | KIND_WRITER_GROUP;
-	g->next = participant->entities->publishers;
-	g->link = &participant->entities->publishers;
-	if (g->next)
-		g->next->link = &g->next;
-	participant->entities->publishers = g;
+	APUS_DLIST_PUSH(participant->entities->publishers, g, next, link);
 	pthread_mutex_unlock(&participant->lock);
 	*publisher_out = g;
 	return 0;
@@ -71,9 +68,7 @@ int apus_publisher_destroy(struct apus_publisher *publisher)
 	p = publisher->participant;
 	pthread_mutex_lock(&p->lock);
 	if (publisher->member_count == 0) {
-		*publisher->link = publisher->next;
-		if (publisher->next)
-			publisher->next->link = publisher->link;
+		APUS_DLIST_REMOVE(publisher, next, link);
 		rc = 0;
 	}
 	pthread_mutex_unlock(&p->lock);
@@ -109,11 +104,7 @@ int apus_subscriber_create(struct apus_participant *participant,
 	g->fork_count = participant->fork_count;
 	g->dp.stamp = 1;
 	pthread_mutex_lock(&participant->lock);
-	g->next = participant->entities->subscribers;
-	g->link = &participant->entities->subscribers;
-	if (g->next)
-		g->next->link = &g->next;
-	participant->entities->subscribers = g;
+	APUS_DLIST_PUSH(participant->entities->subscribers, g, next, link);
 	pthread_mutex_unlock(&participant->lock);
 	*subscriber_out = g;
 	return 0;
@@ -132,9 +123,7 @@ int apus_subscriber_destroy(struct apus_subscriber *subscriber)
 	p = subscriber->participant;
 	pthread_mutex_lock(&p->lock);
 	if (subscriber->member_count == 0) {
-		*subscriber->link = subscriber->next;
-		if (subscriber->next)
-			subscriber->next->link = subscriber->link;
+		APUS_DLIST_REMOVE(subscriber, next, link);
 		rc = 0;
 	}
 	pthread_mutex_unlock(&p->lock);

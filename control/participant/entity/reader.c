@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creates and deletes readers: in the graph, in discovery and in the data plane. */
+#include "base/list.h"
 #include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/filter/filter.h"
@@ -304,11 +305,7 @@ int apus_ctl_reader_create(struct apus_participant *participant,
 	if (rc != 0)
 		apus_ctl_membership_leave(r);
 	if (rc == 0) {
-		r->next = participant->readers;
-		r->link = &participant->readers;
-		if (r->next)
-			r->next->link = &r->next;
-		participant->readers = r;
+		APUS_DLIST_PUSH(participant->readers, r, next, link);
 		if (r->subscriber)
 			r->subscriber->member_count++;
 		apus_ctl_note_created(participant, r->endpoint);
@@ -337,9 +334,7 @@ void apus_reader_destroy(struct apus_reader *reader)
 	apus_ctl_domain_listen_end(p, &reader->listening, &reader->deaf);
 	apus_ctl_domain_conditions_end(p, &reader->conditions);
 	pthread_mutex_lock(&p->lock);
-	*reader->link = reader->next;
-	if (reader->next)
-		reader->next->link = reader->link;
+	APUS_DLIST_REMOVE(reader, next, link);
 	apus_ctl_historical_forget(reader);
 	unregister_reader(reader);
 	apus_ctl_withdraw(p, reader->endpoint);

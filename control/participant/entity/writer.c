@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creates and deletes writers: in the graph, in discovery and in the data plane. */
+#include "base/list.h"
 #include "base/shared/cancel.h"
 #include "base/error.h"
 #include "base/shared/stream_guid.h"
@@ -277,11 +278,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	if (rc == 0)
 		rc = register_writer(participant, w, options, &qos);
 	if (rc == 0) {
-		w->next = participant->writers;
-		w->link = &participant->writers;
-		if (w->next)
-			w->next->link = &w->next;
-		participant->writers = w;
+		APUS_DLIST_PUSH(participant->writers, w, next, link);
 		if (w->publisher)
 			w->publisher->member_count++;
 		if (apus_dp_is_finite(qos.lease_ns)) /* it looks at all writers */
@@ -353,9 +350,7 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 		apus_ctl_introduction_await(writer, *linger_until);
 	pthread_mutex_lock(&p->lock);
 	apus_ctl_durability_check(p, writer);
-	*writer->link = writer->next;
-	if (writer->next)
-		writer->next->link = writer->link;
+	APUS_DLIST_REMOVE(writer, next, link);
 	/* First out of the worker, so that nothing uses the port any more; then out of the domain. */
 	unregister_writer(writer);
 	if (!writer->dp->config.directed)

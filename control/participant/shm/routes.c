@@ -4,6 +4,7 @@
  * writer and reader. For each of the two, a tsearch() tree holds the newest route of a key, and that
  * route leads to the older ones.
  */
+#include "base/list.h"
 #include "base/fresh.h"
 #include "control/participant/shm/internal.h"
 
@@ -128,11 +129,7 @@ struct apus_ctl_shm_route *apus_ctl_shm_add_route(struct apus_ctl_shm *s,
 	}
 	s->route_count++;
 	r->peer = peer;
-	r->next = s->routes;
-	r->link = &s->routes;
-	if (r->next)
-		r->next->link = &r->next;
-	s->routes = r;
+	APUS_DLIST_PUSH(s->routes, r, next, link);
 	peer->route_count++;
 	return r;
 }
@@ -145,12 +142,8 @@ void apus_ctl_shm_remove_route(struct apus_ctl_shm *s, struct apus_ctl_shm_route
 	leave(s, APUS_CTL_SHM_BY_WRITER, r);
 	leave(s, APUS_CTL_SHM_BY_PAIR, r);
 	if (r->ended)
-		*r->ended_link = r->ended_next;
-	if (r->ended_next)
-		r->ended_next->ended_link = r->ended_link;
-	*r->link = r->next;
-	if (r->next)
-		r->next->link = r->link;
+		APUS_DLIST_REMOVE(r, ended_next, ended_link);
+	APUS_DLIST_REMOVE(r, next, link);
 	s->route_count--;
 	r->peer->route_count--;
 	apus_budget_refund(s->budget, ROUTE_BYTES);
@@ -162,11 +155,7 @@ void apus_ctl_shm_mark_ended(struct apus_ctl_shm *s, struct apus_ctl_shm_route *
 	if (r->ended)
 		return;
 	r->ended = true;
-	r->ended_next = s->ended_routes;
-	r->ended_link = &s->ended_routes;
-	if (r->ended_next)
-		r->ended_next->ended_link = &r->ended_next;
-	s->ended_routes = r;
+	APUS_DLIST_PUSH(s->ended_routes, r, ended_next, ended_link);
 }
 
 static struct apus_ctl_shm_route *newest(const struct apus_ctl_shm *s, enum apus_ctl_shm_index by,

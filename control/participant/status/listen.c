@@ -9,6 +9,7 @@
  */
 #include "control/participant/status/status.h"
 
+#include "base/list.h"
 #include "base/shared/cancel.h"
 #include "base/error.h"
 #include "base/log.h"
@@ -224,11 +225,7 @@ static struct apus_dp_listening *join(struct apus_participant *p, struct apus_dp
 	l = calloc(1, sizeof(*l));
 	if (!l)
 		return NULL;
-	l->next = p->status->listenings;
-	l->link = &p->status->listenings;
-	if (l->next)
-		l->next->link = &l->next;
-	p->status->listenings = l;
+	APUS_DLIST_PUSH(p->status->listenings, l, next, link);
 	*of = l;
 	return l;
 }
@@ -385,9 +382,7 @@ void apus_ctl_domain_listen_end(struct apus_participant *p, struct apus_dp_liste
 	if (l) {
 		end_watch(l, &l->own);
 		end_watch(l, &l->inherited);
-		*l->link = l->next;
-		if (l->next)
-			l->next->link = l->link;
+		APUS_DLIST_REMOVE(l, next, link);
 		if (p->status->listen_current == l)
 			p->status->listen_current = NULL;
 	}

@@ -9,6 +9,7 @@
  */
 #include "control/participant/status/status.h"
 
+#include "base/list.h"
 #include "base/shared/cancel.h"
 #include "base/error.h"
 #include "control/participant/durability/durability.h"
@@ -455,11 +456,7 @@ static int join(struct apus_waitset *ws, struct apus_condition *c)
 	a->watch.sees_logs = c->takes_any;
 	a->condition = c;
 	a->waitset = ws;
-	a->of_waitset = ws->attachments;
-	a->waitset_link = &ws->attachments;
-	if (a->of_waitset)
-		a->of_waitset->waitset_link = &a->of_waitset;
-	ws->attachments = a;
+	APUS_DLIST_PUSH(ws->attachments, a, of_waitset, waitset_link);
 	a->of_condition = c->attachments;
 	c->attachments = a;
 	choose_receiver(a);
@@ -493,9 +490,7 @@ static void part(struct attachment *a)
 	while (*link != a)
 		link = &(*link)->of_condition;
 	*link = a->of_condition;
-	*a->waitset_link = a->of_waitset;
-	if (a->of_waitset)
-		a->of_waitset->waitset_link = a->waitset_link;
+	APUS_DLIST_REMOVE(a, of_waitset, waitset_link);
 	if (a->waitset->receiver == a)
 		a->waitset->receiver = NULL;
 	leave_endpoint(a);
@@ -530,13 +525,6 @@ static struct apus_participant *participant_of(const struct apus_condition *c)
 	return c->reader ? c->reader->participant : NULL;
 }
 
-static void delist(struct apus_condition *c)
-{
-	*c->link = c->next;
-	if (c->next)
-		c->next->link = c->link;
-}
-
 void apus_condition_destroy(struct apus_condition *condition)
 {
 	APUS_DEFER_CANCEL;
@@ -550,7 +538,7 @@ void apus_condition_destroy(struct apus_condition *condition)
 	p = participant_of(condition);
 	if (p) {
 		pthread_mutex_lock(&p->lock);
-		delist(condition);
+		APUS_DLIST_REMOVE(condition, next, link);
 		pthread_mutex_unlock(&p->lock);
 	}
 	pthread_mutex_unlock(&life);
@@ -572,7 +560,7 @@ void apus_ctl_domain_conditions_end(struct apus_participant *p, struct apus_cond
 		c->reader = NULL;
 		c->udp = NULL;
 		pthread_mutex_lock(&p->lock);
-		delist(c);
+		APUS_DLIST_REMOVE(c, next, link);
 		pthread_mutex_unlock(&p->lock);
 		apus_lock_release(&c->lock);
 	}
