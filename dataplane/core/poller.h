@@ -126,6 +126,13 @@ static APUS_ALWAYS_INLINE int64_t apus_dp_poller_late_ns(const struct apus_dp_po
 	return p->kind == APUS_DP_PINNED_LOOP ? p->until.ns : p->polled_at.ns + APUS_DP_LATE_NS;
 }
 
+/** A reader that has been taken from since then will be again soon. Without a thread that is earlier than `since`,
+ *  because a loop over many readers may poll several times between two takes of one. */
+static APUS_ALWAYS_INLINE int64_t apus_dp_poller_taking_ns(const struct apus_dp_poller *p)
+{
+	return p->has_thread ? p->since.ns : p->polled_at.ns - APUS_DP_LATE_NS;
+}
+
 /** Until when a wait by `thread` leaves the worker to another thread's loop: 10 µs for each poll of its streak, so at
  *  most 25 ms. Not after `now` if the wait has to poll. */
 static inline struct apus_mono apus_dp_poller_patience(const struct apus_dp_poller *p,

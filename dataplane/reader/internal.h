@@ -150,11 +150,7 @@ void apus_dp_shm_end_taking(struct apus_dp_reader *r);
 /** True if the application has taken so lately that it will take again soon. */
 static inline bool apus_dp_reader_keeps_taking(const struct apus_dp_reader *r)
 {
-	const struct apus_dp_poller *p = &r->worker->poller;
-
-	/* A loop over many readers may poll several times between two takes of one. */
-	return r->logs.tried_at.ns >=
-	       (p->has_thread ? p->since.ns : p->polled_at.ns - APUS_DP_LATE_NS);
+	return r->logs.tried_at.ns >= apus_dp_poller_taking_ns(&r->worker->poller);
 }
 
 /** take/noted.c: applies and empties a worker's notes (core/noted.h). Needs the worker lock. */

@@ -70,11 +70,11 @@ static void set_gate(struct apus_dp_worker *w, int stand_in_fd)
 	apus_dp_worker_set_gate(w, false);
 }
 
-struct apus_mono apus_dp_worker_arm(struct apus_dp_worker *w)
+bool apus_dp_worker_arm_all(struct apus_dp_worker *w)
 {
 	w->is_armed = (w->is_armed || apus_dp_shm_doze(w)) && apus_dp_write_rings_unwatch(w) &&
 		      !apus_dp_stalls_are_answered(w);
-	return w->is_armed ? apus_dp_wheel_next(&w->wheel) : (struct apus_mono){0};
+	return w->is_armed;
 }
 
 int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
