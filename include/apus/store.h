@@ -207,11 +207,8 @@ enum apus_feed_lack {
  * Creates a writer with a `sole_reader` that keeps a sample only until it is acknowledged, whatever
  * durability it offers. Write once apus_writer_matched() is 1. Other Apus readers do not match it.
  * The GUID of another store's participant stands for that store's reliable readers.
+ * It copies `user_data`, its USER_DATA.
  */
-APUS_API int apus_feed_create(struct apus_participant *participant,
-			      const struct apus_endpoint_options *options,
-			      const struct apus_guid *reader, struct apus_writer **feed_out);
-/** As apus_feed_create(), with a USER_DATA, which it copies. */
 APUS_API int apus_feed_new(struct apus_participant *participant,
 			   const struct apus_endpoint_options *options,
 			   const struct apus_guid *reader, struct apus_bytes user_data,

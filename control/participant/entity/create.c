@@ -85,13 +85,6 @@ int apus_writer_new(struct apus_participant *participant, const struct apus_writ
 					   writer_out);
 }
 
-int apus_feed_create(struct apus_participant *participant,
-		     const struct apus_endpoint_options *options, const struct apus_guid *reader,
-		     struct apus_writer **feed_out)
-{
-	return apus_feed_new(participant, options, reader, (struct apus_bytes){0}, feed_out);
-}
-
 int apus_feed_new(struct apus_participant *participant, const struct apus_endpoint_options *options,
 		  const struct apus_guid *reader, struct apus_bytes user_data,
 		  struct apus_writer **feed_out)

@@ -188,7 +188,9 @@ static void own_endpoints_keep_their_qos(void **state)
 
 	(void)state;
 	assert_int_equal(qos_of(writer_of(APUS_ROS_GRAPH_TOPIC, NULL)).depth, 1);
-	assert_int_equal(apus_feed_create(participant, &fed, &(struct apus_guid){{1}}, &feed), 0);
+	assert_int_equal(apus_feed_new(participant, &fed, &(struct apus_guid){{1}},
+				       (struct apus_bytes){0}, &feed),
+			 0);
 	assert_int_equal(
 		apus_raw_reader_new(participant, &o, &(struct apus_raw_handler){ignore}, &reader),
 		0);
