@@ -570,12 +570,13 @@ int apus_shm_sweep(const char *directory, bool remove_dead,
 	return sweep(directory, remove_dead, -1, found, user);
 }
 
-void apus_shm_sweep_others(const char *directory)
+void apus_shm_sweep_others(const char *directory, bool remove_dead,
+			   void (*found)(void *user, const char *name, bool alive), void *user)
 {
 	const int probe = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
 	if (probe < 0)
 		return;
-	(void)sweep(directory, true, probe, NULL, NULL);
+	(void)sweep(directory, remove_dead, probe, found, user);
 	close(probe);
 }

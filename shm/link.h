@@ -134,8 +134,9 @@ int apus_shm_seal(const struct apus_shm_segment *segment);
  *  apus_shm_directory(). remove_dead: unlinks those where nobody does. */
 int apus_shm_sweep(const char *directory, bool remove_dead,
 		   void (*found)(void *user, const char *name, bool alive), void *user);
-/** Removes the names of dead processes, and wakes no live one. */
-void apus_shm_sweep_others(const char *directory);
+/** The same, but it wakes no live process, and may leave those out. */
+void apus_shm_sweep_others(const char *directory, bool remove_dead,
+			   void (*found)(void *user, const char *name, bool alive), void *user);
 /** Replaces a listener whose name or directory has been removed, once it has no waiting connection.
  *  Returns true if `*listener` is a new descriptor. `group` may be APUS_SHM_NO_GROUP. */
 bool apus_shm_relisten(const char *directory, const char *name, gid_t group, int *listener);

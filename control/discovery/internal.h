@@ -240,7 +240,8 @@ bool apus_ctl_discovery_has_departed(const struct apus_ctl_discovery *d,
 /** Removes a participant that is known. A server that goes is sought again; what it told stays. */
 void apus_ctl_discovery_forget(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p);
 
-/** A new participant has answered at its address. Removes those that had its socket before: they are dead. */
+/** A new participant has answered at its address. Removes those that had its socket before, and those
+ *  that it has found dead on its host. */
 void apus_ctl_discovery_end_predecessors(struct apus_ctl_discovery *d,
 					 const struct apus_ctl_participant *p,
 					 struct apus_mono now);

@@ -2,6 +2,8 @@
 /* Adds and removes remote participants, and estimates how many are arriving at once. */
 #include "control/discovery/internal.h"
 
+#include <endian.h>
+
 /* Arrivals count as one crowd until no participant has arrived or been validated for so long. */
 #define CROWD_QUIET_NS (2 * APUS_NS_PER_SEC)
 /* Up to so many arrivals are no crowd. */
@@ -118,6 +120,25 @@ static bool has_same_socket(const struct apus_ctl_participant *old,
 		(is_announced(old, &old->proof) && is_announced(p, &p->metatraffic)));
 }
 
+static bool announces_host(const struct apus_ctl_participant *p, struct apus_dp_addr addr)
+{
+	addr.port = (uint16_t)p->record.metatraffic_unicast.at[0].port;
+	return is_announced(p, &addr);
+}
+
+/* Only a participant of the same host can know that. */
+static bool is_named_dead(const struct apus_ctl_participant *old,
+			  const struct apus_ctl_participant *p)
+{
+	uint32_t tag;
+
+	memcpy(&tag, old->record.prefix.bytes + sizeof(struct apus_prefix) - sizeof(tag),
+	       sizeof(tag));
+	return apus_wire_dead_has(&p->record.dead, be32toh(tag)) &&
+	       (apus_dp_addr_same_host(&old->proof, &p->metatraffic) ||
+		(announces_host(p, old->proof) && announces_host(old, p->metatraffic)));
+}
+
 /* RTPS lets participants share a socket. Interop: in Cyclone DDS 0.10.2 those of one process do, and
  * their prefixes start with the same four bytes, unless DDS Security has rewritten them and set the
  * first bit. Fast DDS 2.9.1 gives each participant a port, as Apus does. */
@@ -147,8 +168,9 @@ void apus_ctl_discovery_end_predecessors(struct apus_ctl_discovery *d,
 
 	for (; old != p; old = next) {
 		next = apus_ctl_graph_next_participant(d->graph, old);
-		if (old->local || !has_same_socket(old, p) || may_share_socket(old, p) ||
-		    !may_succeed(d, old, p))
+		if (old->local || !may_succeed(d, old, p) ||
+		    !(is_named_dead(old, p) ||
+		      (has_same_socket(old, p) && !may_share_socket(old, p))))
 			continue;
 		old->died = true;
 		apus_counter_add(&d->counters.restarted, 1);
@@ -216,6 +238,8 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 			begin(peer);
 			peer->proved = is_at_validated_address(p);
 		}
+		if (peer->proved && record->dead.count)
+			apus_ctl_discovery_end_predecessors(d, p, now);
 	}
 	apus_ctl_discovery_follow_source(d, p, &source->from, now);
 	peer->heard = now;

@@ -576,6 +576,7 @@ static void control_round(struct apus_participant *p)
 	restore_sockets(p, now);
 	apus_ctl_bundle_set_backoff(p, apus_ctl_discovery_backoff_ns(p->discovery, now));
 	next = p->security ? apus_ctl_security_poll(p, now) : (struct apus_mono){INT64_MAX};
+	next = apus_mono_min(next, apus_ctl_predecessors_turn(p, now));
 	next = apus_mono_min(next, apus_ctl_discovery_turn(p->discovery, now));
 	next = apus_mono_min(next, apus_ctl_channel_poll(p, now));
 	next = apus_mono_min(next, apus_ctl_domain_types_turn(p, now));

@@ -54,12 +54,16 @@ case("host/dpdk-writer")(functools.partial(beside_port, True))
 case("host/dpdk-reader")(functools.partial(beside_port, False))
 
 
+def start_feed(world):
+    return world.apus("pub", "Square", "--qos", "reliability=reliable,history=keep_all,max_blocking=600s",
+                      "-s", "history.samples=1024", "--rate", 2000, "--count", 1000000,
+                      '{"color":"RED","x":1,"y":2,"shapesize":30}')
+
+
 def restarted_reader(impl, extra):
     """Without the successor's word, the writer would wait for the lease, which outlasts the time-out."""
     with World(two_hosts=True) as world:
-        pub = world.apus("pub", "Square", "--qos", "reliability=reliable,history=keep_all,max_blocking=600s",
-                         "-s", "history.samples=1024", "--rate", 2000, "--count", 1000000,
-                         '{"color":"RED","x":1,"y":2,"shapesize":30}')
+        pub = start_feed(world)
         first = world.sub(impl, "Square", count=0, timeout=120, extra=extra)
         first.wait_sample()
         first.process.kill()
@@ -70,3 +74,15 @@ def restarted_reader(impl, extra):
 case("host/restarted-reader/apus")(functools.partial(restarted_reader, "apus", ("-s", "lease=600s")))
 for _impl in ("cyclone", "fastdds"):
     case("host/restarted-reader/" + _impl)(functools.partial(restarted_reader, _impl, ("--lease", "600")))
+
+
+@case("host/restarted-reader/other-ports")
+def restarted_on_other_ports():
+    with World(two_hosts=True) as world:
+        own = ("-s", "lease=600s", "-s", "shm=off", "-s", f"stats.directory={world.directory}/b")
+        pub = start_feed(world)
+        first = world.sub("apus", "Square", count=0, timeout=120, extra=(*own, "-s", "participant.index=1"))
+        first.wait_sample()
+        first.process.kill()
+        world.sub("apus", "Square", count=2000, timeout=60, extra=own).finish(90)
+        pub.kill()

@@ -106,6 +106,23 @@ struct apus_wire_shm {
 	uint64_t directory; /**< a hash of the identity of the directory */
 };
 
+#define APUS_WIRE_DEAD_MAX 32
+
+/** Participants that have died on the announcer's host. On the wire it is a sequence of uint32. */
+struct apus_wire_dead {
+	uint32_t count;
+	/** The last four bytes of each prefix, as a big-endian number. */
+	uint32_t tags[APUS_WIRE_DEAD_MAX];
+};
+
+static inline bool apus_wire_dead_has(const struct apus_wire_dead *dead, uint32_t tag)
+{
+	for (uint32_t i = 0; i < dead->count; i++)
+		if (dead->tags[i] == tag)
+			return true;
+	return false;
+}
+
 /** SPDPdiscoveredParticipantData (RTPS 2.5 §8.5.3.2). */
 struct apus_wire_participant_record {
 	struct apus_prefix prefix;
@@ -127,7 +144,8 @@ struct apus_wire_participant_record {
 	struct apus_wire_locators metatraffic_multicast;
 	struct apus_wire_locators default_unicast;
 	struct apus_wire_locators default_multicast;
-	struct apus_wire_shm shm; /**< APUS_PID_SHM of a participant of our vendor */
+	struct apus_wire_shm shm;   /**< APUS_PID_SHM of a participant of our vendor */
+	struct apus_wire_dead dead; /**< APUS_PID_DEAD, also in a Discovery Server's copy */
 	char name[APUS_WIRE_NAME_BYTES +
 		  1];        /**< PID_ENTITY_NAME, "" if absent; longer ones are cut */
 	uint32_t process_id; /**< APUS_PID_PROCESS of a participant of our vendor; 0 if absent */

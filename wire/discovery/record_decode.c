@@ -123,6 +123,17 @@ static void read_process(struct apus_wire_value value, struct apus_wire_particip
 	memcpy(record->program, name, strnlen(name, APUS_WIRE_PROGRAM_BYTES));
 }
 
+/* Likewise. */
+static struct apus_wire_dead read_dead(struct apus_wire_value value)
+{
+	struct apus_wire_dead dead = {0};
+	const uint32_t count = apus_wire_value_u32(&value);
+
+	while (dead.count < count && dead.count < APUS_WIRE_DEAD_MAX)
+		dead.tags[dead.count++] = apus_wire_value_u32(&value);
+	return apus_wire_value_bad(&value) ? (struct apus_wire_dead){0} : dead;
+}
+
 static enum apus_wire_verdict read_domain_tag(struct apus_wire_value *value,
 					      struct participant_walk *walk)
 {
@@ -276,6 +287,7 @@ static enum apus_wire_verdict participant_param(void *context, uint16_t id,
 		return APUS_WIRE_ACCEPT;
 	case APUS_PID_FEATURES: record->features = read_features(*value); return APUS_WIRE_ACCEPT;
 	case APUS_PID_PROCESS: read_process(*value, record); return APUS_WIRE_ACCEPT;
+	case APUS_PID_DEAD: record->dead = read_dead(*value); return APUS_WIRE_ACCEPT;
 	case APUS_PID_SHM: return read_shm(value, &record->shm);
 	default: return participant_locator(record, id, value);
 	}

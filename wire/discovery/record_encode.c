@@ -373,6 +373,15 @@ static void put_process(struct apus_wire_plist_writer *w,
 	apus_wire_plist_close_param(w);
 }
 
+static void put_dead(struct apus_wire_plist_writer *w, const struct apus_wire_dead *dead)
+{
+	apus_wire_plist_open_param(w, APUS_PID_DEAD);
+	apus_wire_plist_put_u32(w, dead->count);
+	for (uint32_t i = 0; i < dead->count; i++)
+		apus_wire_plist_put_u32(w, dead->tags[i]);
+	apus_wire_plist_close_param(w);
+}
+
 static void put_product(struct apus_wire_plist_writer *w, uint32_t product)
 {
 	const uint8_t bytes[4] = {(uint8_t)(product >> 16), (uint8_t)(product >> 8),
@@ -415,6 +424,8 @@ int apus_wire_participant_encode(const struct apus_wire_participant_record *reco
 		put_shm(&w, &record->shm);
 	if (record->process_id && !record->client)
 		put_process(&w, record);
+	if (record->dead.count)
+		put_dead(&w, &record->dead);
 	if (record->client)
 		put_client(&w, record->client == APUS_WIRE_SUPER_CLIENT);
 	return apus_wire_plist_finish(&w);

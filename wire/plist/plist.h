@@ -85,6 +85,7 @@ enum apus_wire_pid {
 	APUS_PID_BUILTIN_TYPE = 0x8e04, /* ours, of endpoints: see control/types/builtin.h */
 	APUS_PID_FEATURES = 0x8e05,     /* ours, of participants: enum apus_wire_feature */
 	APUS_PID_PROCESS = 0x8e06,      /* ours, of participants: process id and program name */
+	APUS_PID_DEAD = 0x8e08,         /* ours, of participants: struct apus_wire_dead */
 	APUS_PID_STREAM = 0x8e11,       /* ours, of writers: the GUID of <apus/stream.h> */
 	APUS_PID_FILTER_PART = 0x8e20,  /* ours, of readers: see struct apus_wire_filter */
 };

@@ -2,5 +2,6 @@
 control_sources += files(
   'departure.c',
   'participant.c',
+  'predecessors.c',
   'reclaim.c',
 )

@@ -20,6 +20,7 @@
 #include "control/discovery/discovery.h"
 #include "control/graph/graph.h"
 #include "control/participant/core/departure.h"
+#include "control/participant/core/predecessors.h"
 #include "control/participant/core/reclaim.h"
 #include "control/security/plugin.h"
 #include "control/snapshot/publish.h"
@@ -52,6 +53,7 @@ struct apus_participant {
 	/* The part that KEEP_ALL readers without a length take. The rest keeps other topics going. */
 	struct apus_budget backlog_budget;
 	struct apus_ctl_reclaim reclaim;
+	struct apus_ctl_predecessors predecessors;
 	struct apus_dp_epoch *epoch;
 	struct apus_dp_worker *control;
 	struct apus_dp_worker *workers[APUS_CTL_CORES_MAX];

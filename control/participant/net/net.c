@@ -153,6 +153,7 @@ void apus_ctl_domain_make_self(struct apus_participant *p)
 	r->user_data_bytes = user_data.bytes;
 	memcpy(r->user_data, user_data.data, user_data.bytes);
 	apus_ctl_domain_shm_announce(p, &r->shm);
+	r->dead = p->predecessors.dead;
 	add_own(p, p->control->config.queue->unicast_port, &r->metatraffic_unicast);
 	add_own(p, p->workers[0]->config.queue->unicast_port, &r->default_unicast);
 	for (uint32_t i = 0; i < group_count; i++)

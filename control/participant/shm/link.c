@@ -829,8 +829,7 @@ static int open_shm(struct apus_participant *p, char *why, size_t why_bytes)
 	rc = apus_shm_place(s->directory, &s->place);
 	if (rc != 0)
 		return rc;
-	/* Names of those that were killed. */
-	apus_shm_sweep_others(s->directory);
+	apus_ctl_predecessors_sweep(p, s->directory);
 	s->own = (struct apus_ctl_shm_peer){
 		.prefix = p->prefix, .out = -1, .pidfd = -1, .spare = -1};
 	name_of(&p->prefix, s->name);

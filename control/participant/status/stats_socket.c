@@ -59,7 +59,7 @@ static int start_listening(struct apus_participant *p, struct apus_ctl_stats_soc
 	for (size_t i = 0; i < sizeof(p->prefix.bytes); i++)
 		at += (size_t)snprintf(s->name + at, sizeof(s->name) - at, "%02x",
 				       p->prefix.bytes[i]);
-	apus_shm_sweep_others(s->directory);
+	apus_ctl_predecessors_sweep(p, s->directory);
 	s->listener = apus_shm_listen(s->directory, s->name);
 	if (s->listener < 0)
 		return s->listener;

@@ -926,6 +926,51 @@ static void a_successor_ends_its_predecessor(void **state)
 	}
 }
 
+/* The second has other ports than the first, and names it as dead at once or in a later announcement. */
+static void a_successor_names_its_dead_predecessor(void **state)
+{
+	static const struct {
+		uint8_t host, tag_error;
+		bool answers, is_late, is_other_identity, ends;
+	} rows[] = {
+		{5, 0, true, false, false, true},  {5, 0, true, true, false, true},
+		{5, 1, true, false, false, false}, {6, 0, true, false, false, false},
+		{5, 0, false, true, false, false}, {5, 0, true, false, true, false},
+	};
+	const struct apus_ctl_locator_policy lan = {
+		.own_count = 1, .own = {apus_dp_addr_v4((uint8_t[]){10, 0, 0, 1}, 0)}};
+	static struct world w;
+
+	(void)state;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++) {
+		const struct apus_dp_addr from =
+			apus_dp_addr_v4((uint8_t[]){10, 0, 0, rows[i].host}, 7410);
+		const struct apus_prefix first = fixture_prefix(1);
+		struct apus_wire_participant_record r = fixture_participant(1);
+		struct apus_wire_dead dead = {.count = 2, .tags = {77}};
+
+		for (int k = 8; k < 12; k++)
+			dead.tags[1] = dead.tags[1] << 8 | first.bytes[k];
+		dead.tags[1] += rows[i].tag_error;
+		open_world(&w, false);
+		w.graph->config.await_proof = true;
+		apus_ctl_discovery_set_policy(w.d, &lan);
+		w.d->ops.authorise = rows[i].is_other_identity ? authorise_all : NULL;
+		arrive_at(&w, first, APUS_WIRE_VENDOR, 5, 5, true);
+		r.prefix.bytes[2]++;
+		r.metatraffic_unicast.at[0] = fixture_locator(10, 0, 0, rows[i].host, 7410);
+		if (!rows[i].is_late)
+			r.dead = dead;
+		assert_int_equal(heard(w.d, &r, &r.prefix, &from, 400, at(0)), APUS_CTL_ADMITTED);
+		apus_ctl_discovery_on_evidence(w.d, &r.prefix, 0, rows[i].answers, at(0));
+		r.dead = dead;
+		assert_true(heard(w.d, &r, &r.prefix, &from, 400, at(SEC)) >= 0);
+		if (knows(&w, 1) == rows[i].ends || !apus_ctl_graph_participant(w.graph, &r.prefix))
+			fail_msg("row %zu", i);
+		close_world(&w);
+	}
+}
+
 /* ---- room --------------------------------------------------------------------------------------- */
 
 /* Writer `key` of participant 1, heard under a number. */
@@ -1122,6 +1167,7 @@ int main(void)
 		cmocka_unit_test(the_next_turn_is_not_after_the_first_lease),
 		cmocka_unit_test(a_restart_under_the_same_address_is_somebody_new),
 		cmocka_unit_test(a_successor_ends_its_predecessor),
+		cmocka_unit_test(a_successor_names_its_dead_predecessor),
 		cmocka_unit_test(our_endpoints_are_written_changed_and_ended),
 		cmocka_unit_test(what_found_no_room_is_asked_for_once_there_is),
 		cmocka_unit_test(lossy_shuffled_messages_converge_on_one_graph),
