@@ -64,21 +64,45 @@ static void settle(struct apus_dp_reader_state *s, bool is_broken, struct apus_m
 		apus_dp_reader_ask(s, now, 0);
 }
 
+/* True if the set `group` of the publisher of `s` is known to lack a part. */
+static bool is_awaited(const struct apus_dp_reader_state *s, apus_seq group)
+{
+	const struct apus_dp_subscriber *g = s->reader->config.subscriber;
+
+	return g->awaited.count && g->awaited.group <= group && same_publisher(s, g->awaited.of);
+}
+
 /* How far the set `group` is: 1 all parts have ended, 0 some have not, -1 one is broken. */
 static int progress(const struct apus_dp_reader_state *of, apus_seq group)
 {
-	int result = 1;
+	struct apus_dp_subscriber *g = of->reader->config.subscriber;
+	bool is_earliest = true;
+	uint32_t count = 0;
 
+	g->awaited.count = 0;
 	for (struct apus_dp_reader_state *s = NULL; (s = next_state(of, s));) {
 		const struct apus_dp_set *set = set_of(s);
 		bool part = set->first && set->group == group;
 
 		if (s->group_broken == group || (part && set->broken))
 			return -1;
-		if (part ? !set->ended : s->group_passed < group)
-			result = 0;
+		count += part ? !set->ended : s->group_passed < group;
+		is_earliest &= !set->ended || set->group >= group;
 	}
-	return result;
+	if (is_earliest)
+		g->awaited = (struct apus_dp_awaited){of, group, count};
+	return count == 0;
+}
+
+/* The match with the earliest set that waits. A later set cannot be complete before it. */
+static struct apus_dp_reader_state *earliest_waiting(const struct apus_dp_reader_state *s)
+{
+	struct apus_dp_reader_state *earliest = NULL;
+
+	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));)
+		if (set_of(t)->ended && (!earliest || set_of(t)->group < set_of(earliest)->group))
+			earliest = t;
+	return earliest;
 }
 
 bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
@@ -90,6 +114,8 @@ bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
 
 	if (set->group <= 0)
 		return true; /* its writer does not count for a group */
+	if (!set->broken && is_awaited(s, set->group) && --r->config.subscriber->awaited.count)
+		return false;
 	done = progress(s, set->group);
 	if (done == 0)
 		return false;
@@ -107,7 +133,10 @@ bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
 void apus_dp_group_passed(struct apus_dp_reader_state *s, const struct apus_dp_marks *marks,
 			  struct apus_mono now)
 {
+	struct apus_dp_subscriber *g = s->reader->config.subscriber;
+	const apus_seq before = s->group_passed;
 	apus_seq passed = marks->group_seq;
+	struct apus_dp_reader_state *t;
 
 	if (!s->reader->inbox.options.group_end)
 		return;
@@ -115,13 +144,18 @@ void apus_dp_group_passed(struct apus_dp_reader_state *s, const struct apus_dp_m
 		passed = marks->group_coherent_seq;
 	else if (marks->coherent_seq > 0)
 		passed = marks->group_coherent_seq - 1;
-	if (passed <= s->group_passed)
+	if (passed <= before)
 		return;
 	s->group_passed = passed;
+	if (is_awaited(s, passed) && before < g->awaited.group)
+		g->awaited.count--;
+	if (is_awaited(s, INT64_MAX))
+		return;
 	/* Sets of the same publisher may have waited for what this writer has just shown. */
-	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));)
-		if (t != s && set_of(t)->ended && apus_dp_group_end(t->reader, t->slot, now))
-			settle(t, false, now);
+	while ((t = earliest_waiting(s)) && apus_dp_group_end(t->reader, t->slot, now))
+		settle(t, false, now);
+	if (!t)
+		g->awaited = (struct apus_dp_awaited){s, INT64_MAX, 1};
 }
 
 void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
@@ -130,6 +164,7 @@ void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 
 	if (!s->reader->inbox.options.group_end)
 		return;
+	s->reader->config.subscriber->awaited.count = 0;
 	part = set_of(s)->first ? set_of(s)->group : 0;
 	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));) {
 		struct apus_dp_set *set = set_of(t);
@@ -162,29 +197,33 @@ static const struct apus_dp_sample *head_of(const struct apus_dp_reader *r)
 	return r->group.head == APUS_DP_NONE ? NULL : &r->inbox.history.entries[r->group.head];
 }
 
+/* The reader whose next sample has arrived first, of those behind the stamp `after`. */
+static struct apus_dp_reader *oldest_of(const struct apus_dp_subscriber *g, uint64_t after)
+{
+	struct apus_dp_reader *oldest = NULL;
+
+	for (struct apus_dp_reader *r = g->first; r; r = r->group.next)
+		if (head_of(r) && head_of(r)->stamp > after &&
+		    (!oldest || head_of(r)->stamp < head_of(oldest)->stamp))
+			oldest = r;
+	return oldest;
+}
+
 /* The reader whose next sample comes first: by group number within a publisher, else by arrival. A reliable
  * reader passes its turn to the sample that it waits for, because it may have another publisher's samples behind
  * its own (ordered/two-publishers). */
 static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
 {
-	const struct apus_dp_sample *oldest = NULL;
-	struct apus_dp_reader *best = NULL;
-
-	for (struct apus_dp_reader *r = g->first; r; r = r->group.next) {
-		const struct apus_dp_sample *e = head_of(r);
+	for (struct apus_dp_reader *r = oldest_of(g, 0); r; r = oldest_of(g, head_of(r)->stamp)) {
 		struct apus_dp_reader *first = r;
 
-		if (!e || (oldest && oldest->stamp < e->stamp))
-			continue;
 		for (struct apus_dp_reader *q = g->first; q; q = q->group.next)
 			if (head_of(q) && precedes(q, first))
 				first = q;
-		if (first == r || r->config.reliable) {
-			best = first;
-			oldest = e;
-		}
+		if (first == r || r->config.reliable)
+			return first;
 	}
-	return best;
+	return NULL;
 }
 
 /* Gives the reader's head a place: the highest stamp that its read or take may return. In the order by source, the

@@ -28,6 +28,14 @@ struct apus_dp_worker;
 struct apus_dp_reader;
 struct apus_dp_reader_state;
 
+/** The earliest coherent set that waits, of the publisher of the match `of`. It spares that publisher's changes a look
+ *  at all its other matches. */
+struct apus_dp_awaited {
+	const struct apus_dp_reader_state *of;
+	apus_seq group; /* INT64_MAX: none waits */
+	uint32_t count; /* so many matches at least have yet to finish it; 0: nothing is known */
+};
+
 /** The readers' half. */
 struct apus_dp_subscriber {
 	uint8_t access_scope;
@@ -38,6 +46,7 @@ struct apus_dp_subscriber {
 	struct apus_dp_reader *first; /* its readers, linked by group.next */
 	struct apus_dp_select listed; /* what the latest list has selected */
 	struct apus_dp_order_group order;
+	struct apus_dp_awaited awaited;
 };
 
 /** True for ordered access at group scope. NULL is allowed. */

@@ -39,6 +39,11 @@ static inline void pass(struct apus_dp_reader_state *s, apus_seq number)
 	group_of(s)->order.steps++;
 }
 
+static inline void catch_up(struct apus_dp_reader_state *s)
+{
+	pass(s, s->order.first->order.all_passed);
+}
+
 /* The writer's next change has this number, and cannot be admitted yet. */
 static inline void wait_with(struct apus_dp_reader_state *s, apus_seq number)
 {

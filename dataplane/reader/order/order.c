@@ -19,6 +19,7 @@ static apus_seq passed_by(struct apus_dp_reader_state *s)
 	struct apus_dp_worker *worker = s->reader->worker;
 	struct apus_dp_order_match *o = &s->order;
 
+	catch_up(s);
 	if (o->head)
 		return o->passed;
 	if (s->local) {
@@ -46,6 +47,8 @@ static apus_seq passed_by(struct apus_dp_reader_state *s)
 
 bool apus_dp_order_is_due(const struct apus_dp_reader_state *s, apus_seq number)
 {
+	if (s->order.first->order.all_passed >= number - 1)
+		return true;
 	EACH_PEER(t, s)
 	if (t != s && t->order.passed < number - 1 && passed_by(t) < number - 1)
 		return false;
@@ -62,7 +65,25 @@ void apus_dp_order_wake(struct apus_dp_reader_state *s, struct apus_mono now)
 		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &g->timer, now);
 }
 
-/* No other writer has its number, so all have passed it. */
+/* No other writer has the number of an admitted change, so all have passed it. */
+static void pass_all(struct apus_dp_reader_state *s, apus_seq number)
+{
+	apus_seq *all_passed = &s->order.first->order.all_passed;
+	apus_seq least = number;
+
+	pass(s, number);
+	if (s->order.has_twin || *all_passed < number - 1) {
+		EACH_PEER(t, s)
+		{
+			catch_up(t);
+			if (t->eid.value != s->eid.value && t->order.passed == number - 1)
+				pass(t, number);
+			least = apus_seq_min(least, t->order.passed);
+		}
+	}
+	*all_passed = apus_seq_max(*all_passed, least);
+}
+
 enum apus_dp_admit_result apus_dp_order_admit_due(struct apus_dp_reader_state *s,
 						  struct apus_dp_arrival *a,
 						  struct apus_dp_reception *reception)
@@ -74,9 +95,7 @@ enum apus_dp_admit_result apus_dp_order_admit_due(struct apus_dp_reader_state *s
 		return result;
 	s->order.is_waiting = false;
 	group_of(s)->order.steps++;
-	EACH_PEER(t, s)
-	if (t == s || (t->eid.value != s->eid.value && t->order.passed == number - 1))
-		pass(t, number);
+	pass_all(s, number);
 	return result;
 }
 

@@ -36,8 +36,10 @@ struct apus_dp_order_match {
 	struct apus_dp_reader_state *first; /* with that publisher; NULL: the match is not merged */
 	struct apus_dp_reader_state *next;  /* in the subscriber's list */
 	apus_seq passed;
-	apus_seq number; /* of the writer's next change, if that `is_waiting` */
+	apus_seq all_passed; /* of `first`: each match has passed it, though its `passed` may lag */
+	apus_seq number;     /* of the writer's next change, if that `is_waiting` */
 	bool is_waiting;
+	bool has_twin;      /* another reader has matched the same writer */
 	bool has_requested; /* a refused change, since the latest ask_at */
 	bool owes_ack;      /* an ACKNACK has stopped at the queue */
 	uint32_t count;     /* of the queue */

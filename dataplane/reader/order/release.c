@@ -148,6 +148,7 @@ void apus_dp_order_release(struct apus_dp_subscriber *subscriber, struct apus_mo
 				due = now;
 			least = first_waiting(s);
 		}
+		catch_up(s);
 		if (least != INT64_MAX && (s->order.passed < least - 1 ||
 					   (s->order.is_waiting && s->order.number == least)))
 			due.ns = apus_seq_min(due.ns, ask(s, now).ns);
@@ -182,6 +183,24 @@ static void set_merged(struct apus_dp_reader_state *s, bool is_merged)
 		s->reader->inbox.peers.peers[s->slot].is_merged = is_merged;
 }
 
+/* Returns where a new match goes among the others of its publisher. They follow the order in which their writers
+ * end a coherent set, so that one round releases it. */
+static struct apus_dp_reader_state **join(struct apus_dp_reader_state *s)
+{
+	struct apus_dp_reader_state **link = &s->order.first->order.next;
+
+	EACH_PEER(t, s)
+	{
+		catch_up(t);
+		if (t->eid.value == s->eid.value)
+			t->order.has_twin = s->order.has_twin = true;
+		if (t->eid.value < s->eid.value)
+			link = &t->order.next;
+	}
+	s->order.first->order.all_passed = 0;
+	return link;
+}
+
 void apus_dp_order_match(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_subscriber *subscriber = group_of(s);
@@ -196,7 +215,7 @@ void apus_dp_order_match(struct apus_dp_reader_state *s)
 		link = &(*link)->order.next;
 	s->order = (struct apus_dp_order_match){.first = *link ? *link : s};
 	if (*link)
-		link = &(*link)->order.next;
+		link = join(s);
 	APUS_LIST_PUSH(*link, s, order.next);
 	set_merged(s, true);
 	if (!s->reader->config.sink)
@@ -250,8 +269,10 @@ void apus_dp_order_unmatch(struct apus_dp_reader_state *s)
 	struct apus_dp_order_group *g = &group_of(s)->order;
 
 	for (struct apus_dp_reader_state *t = s->order.next; t && t->order.first == s;
-	     t = t->order.next)
+	     t = t->order.next) {
+		catch_up(t);
 		t->order.first = s->order.next;
+	}
 	APUS_LIST_REMOVE(g->first, s, order.next);
 	s->order = (struct apus_dp_order_match){0};
 	set_merged(s, false);

@@ -27,12 +27,13 @@ struct setup {
 	uint32_t max_written; /* max_samples of each writer */
 	uint32_t batch_bytes; /* of the first writer */
 	uint32_t depth;       /* of the first reader; 0: it keeps all */
-	bool is_filtered, is_coherent;
+	bool is_filtered, is_coherent, is_unordered;
 };
 
 static void open_group(struct group *g, enum route route, struct setup setup)
 {
-	struct apus_group_options options = {APUS_SCOPE_GROUP, setup.is_coherent, true};
+	struct apus_group_options options = {APUS_SCOPE_GROUP, setup.is_coherent,
+					     !setup.is_unordered};
 	struct apus_qos qos;
 
 	*g = (struct group){.is_filtered = setup.is_filtered};
@@ -238,6 +239,55 @@ static void coherent_sets_pass_the_merge(void **state)
 	}
 }
 
+#define SETS 90
+
+/* Takes all that one access shows. A sample's `x` is its set, and `y` the size of that. */
+static void take_whole_sets(struct group *g)
+{
+	int missing[SETS] = {0};
+	struct apus_sample_info info;
+	struct apus_shape shape;
+
+	assert_int_equal(apus_subscriber_begin_access(g->subscriber), 0);
+	for (int i = 0; i < READERS; i++)
+		while (apus_take_next(g->readers[i], &shape, &info, NULL) == 1) {
+			missing[shape.x] = (missing[shape.x] ? missing[shape.x] : shape.y) - 1;
+			g->taken++;
+		}
+	assert_int_equal(apus_subscriber_end_access(g->subscriber), 0);
+	assert_memory_equal(missing, (int[SETS]){0}, sizeof(missing));
+}
+
+/* Each subset of the writers takes part in some set, so different sets wait at different readers. */
+static void a_backlog_of_sets_arrives_whole(void **state)
+{
+	(void)state;
+	for (int run = 0; run < 2 * ROUTES; run++) {
+		const int64_t end = route_now() + 60 * SEC;
+		struct group g;
+
+		open_group(&g, (enum route)(run / 2),
+			   (struct setup){.is_coherent = true, .is_unordered = run % 2});
+		for (int set = 0; set < SETS; set++) {
+			const unsigned members = 1 + (unsigned)set * 7 % ((1u << WRITERS) - 1);
+			const struct apus_shape shape = {"RED", set, __builtin_popcount(members)};
+
+			assert_int_equal(apus_publisher_begin_coherent(g.publisher), 0);
+			for (int i = 0; i < WRITERS; i++)
+				if (members >> i & 1)
+					assert_int_equal(apus_write(g.writers[i], &shape), 0);
+			assert_int_equal(apus_publisher_end_coherent(g.publisher), 0);
+			g.wanted += shape.y;
+		}
+		for (; g.taken < g.wanted; take_whole_sets(&g)) {
+			assert_true(route_now() < end);
+			if (!route_poll(&g.route))
+				usleep(50);
+		}
+		close_group(&g);
+	}
+}
+
 static void write_key(struct group *g, int writer, const char *key)
 {
 	struct apus_shape shape = {.x = ++g->written};
@@ -330,6 +380,7 @@ int main(void)
 		cmocka_unit_test(a_full_writer_does_not_wait_for_a_suspended_one),
 		cmocka_unit_test(a_departed_writer_holds_nothing_up),
 		cmocka_unit_test(coherent_sets_pass_the_merge),
+		cmocka_unit_test(a_backlog_of_sets_arrives_whole),
 		cmocka_unit_test(a_replaced_sample_leaves_its_place_empty),
 		cmocka_unit_test(only_takes_that_follow_the_list_keep_its_places),
 	};
