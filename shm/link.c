@@ -455,6 +455,26 @@ bool apus_shm_is_same_sandbox(int fd)
 	       has_our_namespace(peer.pid, "pid") && has_our_namespace(peer.pid, "user");
 }
 
+bool apus_shm_is_stopped(int fd)
+{
+	struct ucred peer;
+	socklen_t bytes = sizeof(peer);
+	char path[32], line[64] = "";
+	const char *name_end;
+	int file;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) != 0)
+		return false;
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int)peer.pid);
+	file = open(path, O_RDONLY | O_CLOEXEC);
+	if (file < 0)
+		return false;
+	/* The line begins with "pid (name) state", and only the name can contain a parenthesis. */
+	name_end = read(file, line, sizeof(line) - 1) > 0 ? strrchr(line, ')') : NULL;
+	close(file);
+	return name_end && (strncmp(name_end, ") T", 3) == 0 || strncmp(name_end, ") t", 3) == 0);
+}
+
 bool apus_shm_is_dead(int pidfd)
 {
 	struct pollfd p = {.fd = pidfd, .events = POLLIN};

@@ -112,6 +112,9 @@ bool apus_shm_is_dead(int pidfd);
 /** True if the process at the other end of a connection has our user and our mount, PID and user
  *  namespaces. False if that is not known. */
 bool apus_shm_is_same_sandbox(int fd);
+/** True if a signal or a debugger has stopped the process at the other end of a connection. False if
+ *  that is not known. */
+bool apus_shm_is_stopped(int fd);
 
 /**
  * Maps memory that came in a message: at least `bytes` bytes, read-only or writable. Takes no part of the descriptor,

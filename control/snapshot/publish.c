@@ -985,9 +985,8 @@ uint32_t apus_ctl_publisher_turn_at(struct apus_ctl_publisher *p, struct apus_mo
 			p->put_off[put_off].endpoint = e->idx;
 			p->put_off[put_off++].dirty = waits;
 			deferred += waits == APUS_CTL_DIRTY_MATCHES;
-			/* Readers that have left show in the status at once. */
-			dirty = (dirty & ~NEWS) |
-				(waits == APUS_CTL_DIRTY_FILTERS ? APUS_CTL_DIRTY_STATUS : 0);
+			/* Readers that have left show in the status at once. New ones have no route yet. */
+			dirty = waits == APUS_CTL_DIRTY_FILTERS ? APUS_CTL_DIRTY_STATUS : 0;
 		}
 		if (dirty && p->config.published)
 			p->config.published(p->config.user, e, dirty);

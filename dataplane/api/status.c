@@ -222,6 +222,8 @@ void apus_dp_writer_totals(struct apus_writer *writer, uint32_t mask,
 	uint32_t last;
 
 	memset(totals_out, 0, APUS_DP_PLACES * sizeof(totals_out[0]));
+	if (mask & APUS_STATUS_PUBLICATION_MATCHED)
+		apus_dp_writer_show(writer);
 	if (mask & BOARD_MASK)
 		board_totals(&writer->board, totals_out);
 	if (!(mask & ~BOARD_MASK) || !apus_dp_writer_is_timed(w))

@@ -345,21 +345,6 @@ int apus_writer_flush(struct apus_writer *writer)
 	return rc;
 }
 
-/* The matches whose samples outlive this process: not those that have been idle, until their logs are mapped. */
-static uint32_t count_ready(const struct apus_writer *w)
-{
-	uint32_t count = apus_writer_matched(w);
-
-	/* Relaxed, both: numbers to look at. */
-	if (!atomic_load_explicit(&w->idle.promised, memory_order_relaxed))
-		return count;
-	apus_dp_writer_turn(w);
-	count = atomic_load_explicit(&w->dp->readers.matched, memory_order_relaxed) -
-		apus_dp_count_unmapped(w->dp, (struct apus_mono){0});
-	apus_dp_worker_end_turn(w->worker);
-	return count;
-}
-
 int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus_mono deadline)
 {
 	struct apus_dp_wait wait = {.worker = writer ? writer->worker : NULL};
@@ -369,11 +354,11 @@ int apus_dp_wait_matched(struct apus_writer *writer, uint32_t count, struct apus
 		return apus_dp_fail_no_writer();
 	if (!apus_dp_alive(writer->fork_count))
 		return APUS_ECLOSED;
-	while (count_ready(writer) < count && (rc = check_wait(deadline)) == 0)
+	while (apus_writer_matched(writer) < count && (rc = check_wait(deadline)) == 0)
 		apus_dp_wait(&wait, deadline);
 	if (rc == APUS_ETIMEDOUT)
 		return apus_fail(rc, "writer \"%s\": %u of %u readers are matched", writer->topic,
-				 count_ready(writer), count);
+				 apus_writer_matched(writer), count);
 	return rc == 0 ? 0 : fail_own_thread(writer);
 }
 

@@ -72,23 +72,13 @@ static void note_subflow(struct rest *rest, const struct apus_dp_writer *w,
 }
 
 /* A peer maps logs in turn. Its other matches must not hide for ever that it ignores this offer. */
-static int64_t answered_ns(const struct apus_dp_shm_out *end)
+int64_t apus_dp_answered_ns(const struct apus_dp_shm_out *end)
 {
 	/* Relaxed, both: they pair with apus_ctl_shm_stamp(), and publish nothing. */
 	const int64_t moved_ns = atomic_load_explicit(end->offers_moved_ns, memory_order_relaxed);
 	const int64_t offered_ns = atomic_load_explicit(&end->offered_ns, memory_order_relaxed);
 
 	return offered_ns ? MIN(moved_ns, offered_ns + STANDSTILL_MAX_NS) : moved_ns;
-}
-
-uint32_t apus_dp_count_unmapped(const struct apus_dp_writer *w, struct apus_mono since)
-{
-	uint32_t count = 0;
-
-	APUS_DP_EACH_MATCH (s, w)
-		count += s->host.shm && s->host.shm->is_unaccepted &&
-			 answered_ns(s->host.shm) > since.ns;
-	return count;
 }
 
 /* A reader that has never answered is not matched. A participant's own readers end with it. */
@@ -119,7 +109,7 @@ static void note_log(struct rest *rest, const struct apus_dp_writer *w,
 		return;
 	}
 	note(rest, APUS_DP_REST_UNMAPPED,
-	     e->kind == APUS_DP_FLUSH ? moves : now.ns - answered_ns(end) < MAPPING_NS);
+	     e->kind == APUS_DP_FLUSH ? moves : now.ns - apus_dp_answered_ns(end) < MAPPING_NS);
 	rest->loss |= loss_for(w, s);
 }
 

@@ -5,6 +5,8 @@
 
 #include "dataplane/writer/writer.h"
 
+struct apus_dp_shm_out;
+
 enum apus_dp_end { APUS_DP_FLUSH, APUS_DP_DELETION, APUS_DP_EXIT };
 
 /** Where samples still are, as bits. Of several, the lowest gets the warning. */
@@ -41,8 +43,8 @@ int apus_dp_end(struct apus_dp_ending *ending);
  *  progress. Returns 0 if there is none, or if that setting is a limit. Needs the worker lock. */
 struct apus_mono apus_dp_progress_deadline(const struct apus_dp_writer *w,
 					   const struct apus_dp_ending *ending);
-/** Counts the readers that have yet to map their logs, if their processes have answered after `since`. Needs the worker lock. */
-uint32_t apus_dp_count_unmapped(const struct apus_dp_writer *w, struct apus_mono since);
+/** When the process of a reader that has yet to map its log has last answered. Any thread. */
+int64_t apus_dp_answered_ns(const struct apus_dp_shm_out *end);
 /** That warning alone. `count` is the number of unacknowledged samples. */
 void apus_dp_warn_of_rest(const struct apus_dp_writer *w, enum apus_dp_end kind, unsigned rest,
 			  apus_seq count);

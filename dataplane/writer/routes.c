@@ -298,6 +298,16 @@ static bool is_apart(const struct apus_dp_writer *w, const struct apus_dp_writer
 	return is_served(newcomer) && !is_worthwhile(w, &newcomer->match->multicast, false);
 }
 
+/* The readers that get what is written now, even if this process then crashes. */
+static uint32_t count_matched(const struct apus_dp_writer *w)
+{
+	uint32_t count = 0;
+
+	APUS_DP_EACH_MATCH (s, w)
+		count += !s->net.awaited && !(s->host.shm && s->host.shm->is_unaccepted);
+	return count;
+}
+
 void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer_state *newcomer)
 {
 	apus_invariant(w->seq.sent == w->seq.handed);
@@ -328,9 +338,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer
 	apus_dp_writer_derive_logs(w);
 	apus_dp_writer_replan(w);
 	/* Relaxed: a number for other threads to look at; nothing is published with it. */
-	atomic_store_explicit(&w->readers.matched,
-			      w->readers.match_count - w->readers.awaited_count,
-			      memory_order_relaxed);
+	atomic_store_explicit(&w->readers.matched, count_matched(w), memory_order_relaxed);
 	apus_dp_worker_notify(w->worker); /* a thread may wait for that number */
 	/* A best-effort reader that joins a subflow skips its backlog (found/full-after-plan). */
 	apus_dp_writer_settle(w);

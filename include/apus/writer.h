@@ -208,8 +208,9 @@ APUS_API int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout
 /* ---- properties ---- */
 
 /** Number of readers matched now. A volatile reliable reader of another process counts once it has
- *  answered: from then on every sample written is for it. Any thread. The first call may set up shared memory,
- *  and waits for the readers' processes until they have been silent for 50 ms. */
+ *  answered, and a reader in shared memory once it has mapped the log: from then on every sample
+ *  written is for it. Any thread. The first call may allocate, and wait for running processes to
+ *  map their logs. */
 APUS_API uint32_t apus_writer_matched(const struct apus_writer *writer);
 
 /** GUID of the writer. */

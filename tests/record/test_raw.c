@@ -291,6 +291,7 @@ static void a_writer_for_one_reader(void **state)
 	assert_int_equal(apus_write(w, &(struct apus_blob){7}), 0);
 	assert_int_equal(apus_reader_wait(chosen, PATIENCE_NS), 0);
 	assert_int_equal(apus_writer_wait_acked(w, PATIENCE_NS), 0);
+	assert_int_equal(apus_writer_wait_matched(w, 1, PATIENCE_NS), 0);
 	assert_int_equal(apus_writer_matched(w), 1);
 	assert_int_equal(apus_take(other, &sample, 1, NULL), 0);
 	assert_int_equal(apus_take(chosen, &sample, 1, NULL), 1);

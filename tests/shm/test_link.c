@@ -285,8 +285,10 @@ static void test_presence(void **state)
 		usleep(1000);
 	assert_int_equal(m.fd_count, 1);
 	assert_false(apus_shm_is_dead(m.fds[0]));
+	assert_false(apus_shm_is_stopped(b));
 	kill(child, SIGSTOP);
 	waitpid(child, &status, WUNTRACED);
+	assert_true(apus_shm_is_stopped(b));
 	assert_false(apus_shm_is_dead(m.fds[0]));
 	kill(child, SIGKILL);
 	/* A zombie is dead, too. */

@@ -3,16 +3,16 @@
  * Matches that will use shared memory, and have none yet.
  *
  * A ring costs mappings, system calls and messages, and most matches of a large graph never carry a
- * sample. With shm = auto, the match of an endpoint that is not in use therefore begins idle: it
- * counts as matched, and is in no snapshot. Any of these starts the usual set-up (shm.c):
+ * sample. With shm = auto, the match of an endpoint that is not in use therefore begins idle: the
+ * reader counts it, and it is in no snapshot. Any of these starts the usual set-up (shm.c):
  *
  *   - The writer's first write, or the first call that shows the writer's matches.
  *   - The reader's first wait or listener. The reader then sends WAITS, which the writer answers.
  *   - A message about the match from the other side, where the match is not idle.
  *
- * The match has counted as matched, so its samples must arrive. Its route is therefore *early*: it
+ * The reader has counted the match, so its samples must arrive. Its route is therefore *early*: it
  * enters the snapshot at once, and samples wait in the log until the reader has accepted the offer.
- * They would end with the writer's process meanwhile, so a call that shows the match waits for that.
+ * They would end with the writer's process meanwhile, so the writer counts the match only then.
  *
  * An idle reader sends nothing, so it must learn when a writer has chosen the network. A writer says
  * so with NONE, which may arrive before the reader knows the match. After any NONE, and after any
@@ -21,6 +21,7 @@
 #include "control/participant/shm/internal.h"
 #include "base/log.h"
 #include "base/shared/cancel.h"
+#include "dataplane/worker/ending.h"
 
 #include <unistd.h>
 
@@ -28,6 +29,8 @@
 #define PATIENCE_NS (500 * APUS_NS_PER_MS)
 /* A call that only shows matches does not wait for a peer that has been silent for so long. */
 #define SHOW_NS (50 * APUS_NS_PER_MS)
+/* Nor does it wait for an idle match that is younger. Discovery could have taken as long. */
+#define YOUNG_NS (100 * APUS_NS_PER_MS)
 
 static struct apus_dp_idle_matches *idle_of(const struct apus_ctl_endpoint *e)
 {
@@ -81,6 +84,7 @@ bool apus_ctl_shm_stays_idle(struct apus_participant *p, const struct apus_ctl_m
 	if (m->promised_id != match->id) {
 		m->promised_id = m->counted_id = match->id;
 		m->is_idle = true;
+		m->idle_since = apus_mono_now();
 		add(&idle_of(local)->promised, 1);
 		add(&idle_of(local)->count, 1);
 	}
@@ -101,6 +105,7 @@ void apus_ctl_shm_end_promise(struct apus_participant *p, const struct apus_ctl_
 	apus_ctl_shm_end_idle(p, match);
 	if (p->shm->matches[match->idx].promised_id == match->id)
 		add(&idle_of(local_end(p, match))->promised, -1);
+	p->shm->matches[match->idx].promised_id = 0;
 }
 
 void apus_ctl_shm_start_endpoint(struct apus_participant *p, struct apus_ctl_endpoint *e)
@@ -163,45 +168,75 @@ static void before_first_write(struct apus_writer *w)
 	pthread_mutex_unlock(&p->lock);
 }
 
-static bool awaits_mapping(struct apus_writer *w)
+/* True if the match of a local writer has begun idle, and its samples would still end with this process. */
+static bool is_unmapped(const struct apus_participant *p, const struct apus_ctl_match *match)
 {
-	uint32_t count;
+	const struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
 
-	apus_dp_writer_turn(w);
-	count = apus_dp_count_unmapped(w->dp, apus_mono_add(apus_mono_now(), -SHOW_NS));
-	apus_dp_worker_end_turn(w->worker);
-	return count > 0;
+	if (m->promised_id != match->id || m->network_id == match->id ||
+	    !local_end(p, match)->is_writer)
+		return false;
+	return m->is_idle || !m->route || m->route->state != APUS_CTL_SHM_READY;
 }
 
-/* The caller may be a callback that holds a lock, because later calls take none. */
+void apus_ctl_domain_shm_show(struct apus_participant *p, struct apus_writer *w)
+{
+	if (apus_ctl_shm_is_shown(w))
+		return;
+	apus_ctl_shm_start_endpoint(p, w->endpoint);
+	/* Readers may have accepted without a publication; see connect_signals(). */
+	if (w->endpoint->own->unrouted_count > 0) {
+		apus_ctl_graph_mark_dirty(p->graph, w->endpoint, APUS_CTL_DIRTY_MATCHES);
+		apus_ctl_domain_changed(p);
+	}
+	/* Release: pairs with the acquire in apus_dp_writer_show(). */
+	atomic_store_explicit(&w->before_show, NULL, memory_order_release);
+}
+
+/* True if a match of at least that age will soon count. */
+static bool awaits_mapping(const struct apus_participant *p, const struct apus_writer *w,
+			   struct apus_mono began, int64_t age_ns)
+{
+	const int64_t silent_ns = apus_mono_now().ns - SHOW_NS;
+	const struct apus_ctl_match *match = NULL;
+
+	while ((match = apus_ctl_graph_next_match(p->graph, w->endpoint, match))) {
+		const struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
+
+		if (!is_unmapped(p, match) || began.ns - m->idle_since.ns < age_ns)
+			continue;
+		/* A publication may be put off; see before_first_write(). */
+		if (m->is_idle || !m->route ? began.ns > silent_ns
+					    : apus_dp_answered_ns(&m->route->out) > silent_ns &&
+						      !apus_shm_is_stopped(m->route->peer->out))
+			return true;
+	}
+	return false;
+}
+
+/* The count is safe without this wait, which serves a program that looks only once. The caller may be
+ * a callback that holds a lock, because later calls take none. */
 static void before_first_show(struct apus_writer *w)
 {
 	APUS_DEFER_CANCEL;
 	struct apus_participant *p = w->participant;
-	const struct apus_mono deadline = apus_mono_add(apus_mono_now(), SHOW_NS);
-	bool has_been_idle, is_idle;
+	const struct apus_mono began = apus_mono_now();
+	int64_t age_ns;
 
-	/* A publication may be put off; see before_first_write(). */
-	for (;; usleep(50)) {
-		if (apus_biased_lock_is_held(&w->worker->turn.lock) ||
-		    !apus_ctl_domain_lock_within(p, SHOW_NS))
-			return;
-		apus_ctl_shm_start_endpoint(p, w->endpoint);
-		if (idle_count(w->endpoint) > 0)
-			apus_ctl_domain_changed(p);
-		is_idle = idle_count(w->endpoint) > 0;
-		/* Relaxed: only holders of the participant's lock write it. */
-		has_been_idle = atomic_load_explicit(&w->idle.promised, memory_order_relaxed) > 0;
+	if (apus_biased_lock_is_held(&w->worker->turn.lock) ||
+	    !apus_ctl_domain_lock_within(p, SHOW_NS))
+		return;
+	age_ns = w->idle.is_allowed ? YOUNG_NS : 0;
+	apus_ctl_domain_shm_show(p, w);
+	while (awaits_mapping(p, w, began, age_ns)) {
 		pthread_mutex_unlock(&p->lock);
-		if (!is_idle)
-			break;
-		if (!apus_mono_before(apus_mono_now(), deadline))
-			return;
+		usleep(100);
+		pthread_mutex_lock(&p->lock);
+		apus_ctl_domain_changed(p);
 	}
-	while (has_been_idle && awaits_mapping(w))
-		usleep(50);
-	/* Release: pairs with the acquire in apus_dp_writer_show(). */
-	atomic_store_explicit(&w->before_show, NULL, memory_order_release);
+	pthread_mutex_unlock(&p->lock);
+	apus_dp_writer_turn(w); /* applies the snapshot */
+	apus_dp_worker_end_turn(w->worker);
 }
 
 void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apus_writer *writer,
@@ -233,7 +268,7 @@ void apus_ctl_shm_recount(struct apus_participant *p, const struct apus_ctl_matc
 	struct apus_ctl_shm_match *m = &p->shm->matches[match->idx];
 	const uint32_t ends[] = {match->writer, match->reader};
 
-	if (m->is_unrouted == apus_ctl_domain_shm_is_pending(p, match))
+	if (m->is_unrouted == (apus_ctl_domain_shm_is_pending(p, match) || is_unmapped(p, match)))
 		return;
 	m->is_unrouted = !m->is_unrouted;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(ends); i++) {

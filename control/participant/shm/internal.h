@@ -178,11 +178,12 @@ struct apus_ctl_shm_match {
 	uint64_t network_id; /* the id of the match that has been given to the network */
 	/* Each of these is the id of the match for which it holds. */
 	uint64_t pending_id;  /* it had no route when it was last published */
-	uint64_t counted_id;  /* the matched status includes it */
+	uint64_t counted_id;  /* it is not pending any more, or is idle */
 	uint64_t promised_id; /* it has been idle */
-	bool is_idle;         /* it is promised, and has no route yet */
-	bool is_unrouted;     /* it is in the unrouted_count of its local endpoints */
-	uint8_t why;          /* enum apus_shm_reason, of that match */
+	struct apus_mono idle_since;
+	bool is_idle;     /* it is promised, and has no route yet */
+	bool is_unrouted; /* it is in the unrouted_count of its local endpoints */
+	uint8_t why;      /* enum apus_shm_reason, of that match */
 };
 
 /** Matches whose other participant does not answer. They get a warning if one still exists at `due`. */
@@ -331,7 +332,13 @@ bool apus_ctl_shm_stays_idle(struct apus_participant *p, const struct apus_ctl_m
 /** A match has a route now; a match has ended. */
 void apus_ctl_shm_end_idle(struct apus_participant *p, const struct apus_ctl_match *match);
 void apus_ctl_shm_end_promise(struct apus_participant *p, const struct apus_ctl_match *match);
-/** Follows a change of a match's pending_id or counted_id. */
+/** True once the application has asked for the writer's matches, or if none can be idle. */
+static inline bool apus_ctl_shm_is_shown(const struct apus_writer *w)
+{
+	/* Relaxed: only holders of the participant's lock write it. */
+	return !atomic_load_explicit(&w->before_show, memory_order_relaxed);
+}
+/** Follows the publication or the end of a match. */
 void apus_ctl_shm_recount(struct apus_participant *p, const struct apus_ctl_match *match);
 /** These start the set-up of idle matches: of an endpoint (NULL and remote ones are ignored), of
  *  the readers of a peer's writers, and of the readers that have been initialised. */

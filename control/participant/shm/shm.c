@@ -312,8 +312,10 @@ static bool connect_signals(struct apus_participant *p, struct apus_ctl_shm_rout
 	r->out.is_unaccepted = false;
 	apus_ctl_shm_stamp(&r->peer->offers_moved_ns);
 	(void)apus_ctl_shm_use_bit(r, bitmap, m->ready_bit);
-	/* For early routes a new snapshot only ends the copies in the history, so one is enough. */
-	if (!r->is_early || !apus_dp_writer_may_be_refused(r->owner->dp))
+	/* For early routes a new snapshot counts the match, and ends the copies in the history. One
+	 * is enough while the application does not ask for the count. */
+	if (!r->is_early || apus_ctl_shm_is_shown(r->owner) ||
+	    !apus_dp_writer_may_be_refused(r->owner->dp))
 		mark_dirty(p, r);
 	if (r->is_early) {
 		apus_dp_shm_out_wake(&r->out); /* earlier signals have gone nowhere */

@@ -74,7 +74,9 @@ bool apus_ctl_domain_shm_is_pending(const struct apus_participant *p,
 /** Lets the matches of a new writer or reader (the other is NULL) begin idle. */
 void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apus_writer *writer,
 				    struct apus_reader *reader);
-/** Such a reader has come into use. `user` is the participant. Any thread, under any lock. */
+/** The application asks for a writer's matches: starts the set-up of the idle ones. No turn held. */
+void apus_ctl_domain_shm_show(struct apus_participant *p, struct apus_writer *w);
+/** A reader whose matches may be idle has come into use. `user` is the participant. Any thread, under any lock. */
 void apus_ctl_domain_shm_reader_used(void *user);
 /** Why two endpoints, matched (`match`) or not, of this participant or not, do not take this route: enum
  *  apus_shm_reason. */

@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "control/participant/durability/durability.h"
+#include "control/participant/shm/shm.h"
 #include "dataplane/api/observe.h"
 
 #include <stdlib.h>
@@ -48,7 +49,7 @@ void apus_ctl_domain_published(struct apus_ctl_endpoint *endpoint)
 	if (!board)
 		return;
 	apus_dp_board_mine(board, &s);
-	/* An application may write as soon as it learns of a match, so the match must have a route. */
+	/* An application may write and crash as soon as it learns of a match, so the route must be ready. */
 	unsettled = endpoint->own->unrouted_count;
 	kinds = changed_kinds(endpoint, &s, unsettled);
 	if (!kinds)
@@ -78,6 +79,8 @@ void apus_ctl_domain_watch_writer(struct apus_writer *w, struct apus_dp_watch *w
 	if (mask & APUS_STATUS_PUBLICATION_MATCHED)
 		apus_dp_writer_show(w);
 	pthread_mutex_lock(&w->participant->lock);
+	if (mask & APUS_STATUS_PUBLICATION_MATCHED) /* that call gives up on a busy lock */
+		apus_ctl_domain_shm_show(w->participant, w);
 	apus_dp_writer_turn(w);
 	apus_dp_watched_set(&w->dp->watched, watch, mask);
 	apus_dp_writer_want_alarm(w->dp, apus_mono_now());

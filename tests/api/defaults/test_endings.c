@@ -328,71 +328,150 @@ static uint32_t matched_by_status(struct apus_writer *w)
 	return status.current;
 }
 
-/* The readers poll, so only the writer's side can end the idle state. Odd topics are best effort. */
-static void a_crash_loses_no_sample_of_a_match_that_was_seen(void **state)
-{
-	enum { FIRST = 130, TOPICS = 4 };
-	struct apus_reader *readers[TOPICS];
-	struct apus_participant *p;
-	pid_t children[TOPICS];
-
-	(void)state;
-	for (uint32_t i = 0; i < TOPICS; i++) {
-		struct apus_writer *w;
-
-		if ((children[i] = spawn()) != 0)
-			continue;
-		w = writer_on(join(NULL, NULL), FIRST + i);
-		if (i < 2) {
-			AWAIT(idle_matches(w) == 1);
-			assert_int_equal(apus_writer_wait_matched(w, 1, PATIENCE_NS), 0);
-		} else {
-			assert_int_equal(i == 2 ? apus_writer_matched(w) : matched_by_status(w), 0);
-			raise(SIGSTOP);
-			AWAIT((i == 2 ? apus_writer_matched(w) : matched_by_status(w)) == 1);
-		}
-		put(w, i);
-		_exit(0);
-	}
-	for (uint32_t i = 2; i < TOPICS; i++) {
-		assert_int_equal(waitpid(children[i], NULL, WUNTRACED), children[i]);
-		kill(children[i], SIGCONT);
-	}
-	p = join(NULL, NULL);
-	for (uint32_t i = 0; i < TOPICS; i++)
-		readers[i] = reader_on(p, FIRST + i);
-	for (uint32_t i = 0; i < TOPICS; i++) {
-		assert_int_equal(exit_code(children[i]), 0);
-		expect_sample(readers[i], i);
-	}
-	apus_participant_destroy(p);
-}
+static atomic_uint told_count;
 
 static void on_matched(struct apus_writer *w, const struct apus_matched_status *status, void *user)
 {
 	(void)w;
-	(void)status;
 	(void)user;
+	told_count = status->current;
 }
 
-static void whatever_shows_an_idle_match_sets_it_up(void **state)
+enum way { BY_WAIT, BY_COUNT, BY_STATUS, BY_CHANGES, BY_CONDITION, BY_WAITSET, BY_LISTENER, WAYS };
+
+/* Looks once. A process uses the ways that keep a state for one writer only. */
+static bool sees_match(struct apus_writer *w, enum way way)
 {
-	struct apus_participant *sender = join(NULL, NULL), *receiver = join(NULL, NULL);
+	static const struct apus_listener listener = {.on_publication_matched = on_matched,
+						      .on = APUS_LISTEN_WORKER};
+	static struct apus_condition *condition;
+	static struct apus_waitset *waitset;
+	static struct apus_observer observer;
+	static bool is_listening;
+	struct apus_condition *ready;
+
+	if (way == BY_WAIT)
+		return apus_writer_wait_matched(w, 1, 0) == 0;
+	if (way == BY_COUNT || way == BY_STATUS)
+		return (way == BY_COUNT ? apus_writer_matched(w) : matched_by_status(w)) == 1;
+	if (way == BY_CHANGES)
+		return apus_writer_status_changes(w, &observer, 0) > 0;
+	if (way == BY_LISTENER) {
+		if (!is_listening)
+			assert_int_equal(apus_writer_set_listener(w, &listener), 0);
+		is_listening = true;
+		return told_count == 1;
+	}
+	if (!condition)
+		assert_int_equal(apus_writer_status_condition(w, APUS_STATUS_PUBLICATION_MATCHED,
+							      &observer, &condition),
+				 0);
+	if (way == BY_CONDITION)
+		return apus_condition_triggered(condition);
+	if (!waitset) {
+		assert_int_equal(apus_waitset_create(&waitset), 0);
+		assert_int_equal(apus_waitset_attach(waitset, condition), 0);
+	}
+	return apus_waitset_wait(waitset, &ready, 1, 0) == 1;
+}
+
+enum { CRASH_TOPIC = 130, CRASHES = 2 * WAYS };
+
+/* Runs a process until it stops itself. */
+static void await_stop(pid_t child)
+{
+	int status;
+
+	assert_int_equal(waitpid(child, &status, WUNTRACED), child);
+	assert_true(WIFSTOPPED(status));
+}
+
+/* The readers poll, so only the writers can end the idle state. Odd topics are best effort. */
+static void read_after_crashes(void)
+{
+	struct apus_participant *p = join("lease", "inf");
+	struct apus_reader *readers[CRASHES];
+
+	for (uint32_t i = 0; i < CRASHES; i++)
+		readers[i] = reader_on(p, CRASH_TOPIC + i);
+	for (uint32_t i = 0; i < CRASHES; i++)
+		expect_sample(readers[i], i);
+	_exit(0);
+}
+
+static void write_and_crash(uint32_t i)
+{
+	struct apus_writer *w = writer_on(join("lease", "inf"), CRASH_TOPIC + i);
+
+	AWAIT(idle_matches(w) == 1);
+	raise(SIGSTOP);
+	/* The reader is stopped, and has not mapped the log. */
+	for (int look = 0; look < 10; look++, usleep(10000))
+		assert_false(sees_match(w, i / 2));
+	raise(SIGSTOP);
+	AWAIT(sees_match(w, i / 2));
+	raise(SIGSTOP);
+	put(w, i);
+	_exit(0);
+}
+
+static void run_to_next_stop(const pid_t *writers)
+{
+	for (uint32_t i = 0; i < CRASHES; i++)
+		kill(writers[i], SIGCONT);
+	for (uint32_t i = 0; i < CRASHES; i++)
+		await_stop(writers[i]);
+}
+
+/* The reader is stopped when the writers first look, and again from before their writes until they are dead. */
+static void a_crash_loses_no_sample_of_a_match_that_was_seen(void **state)
+{
+	const pid_t reader = spawn();
+	pid_t writers[CRASHES];
 
 	(void)state;
-	for (uint32_t way = 0; way < 3; way++) {
-		struct apus_writer *w = writer_on(sender, 140 + way);
-		const struct apus_listener listener = {.on_publication_matched = on_matched,
-						       .on = APUS_LISTEN_WORKER};
+	if (reader == 0)
+		read_after_crashes();
+	for (uint32_t i = 0; i < CRASHES; i++) {
+		if ((writers[i] = spawn()) == 0)
+			write_and_crash(i);
+		await_stop(writers[i]);
+	}
+	kill(reader, SIGSTOP);
+	await_stop(reader);
+	run_to_next_stop(writers);
+	kill(reader, SIGCONT);
+	run_to_next_stop(writers);
+	kill(reader, SIGSTOP);
+	await_stop(reader);
+	for (uint32_t i = 0; i < CRASHES; i++) {
+		kill(writers[i], SIGCONT);
+		assert_int_equal(exit_code(writers[i]), 0);
+	}
+	kill(reader, SIGCONT);
+	assert_int_equal(exit_code(reader), 0);
+}
 
-		reader_on(receiver, 140 + way);
-		AWAIT(idle_matches(w) == 1);
+static void a_single_look_sees_an_old_idle_match(void **state)
+{
+	struct apus_participant *sender = join(NULL, NULL), *receiver = join(NULL, NULL);
+	struct apus_writer *writers[BY_CHANGES + 1];
+	bool has_stalled = false;
+
+	(void)state;
+	for (enum way way = 0; way <= BY_CHANGES; way++) {
+		writers[way] = writer_on(sender, 160 + way);
+		reader_on(receiver, 160 + way);
+		AWAIT(idle_matches(writers[way]) == 1);
+	}
+	usleep(150000); /* the matches are not young any more */
+	for (enum way way = 0; way <= BY_CHANGES && !has_stalled; way++) {
+		const int64_t began = route_now();
+
 		assert_int_equal(participant_stat(sender, "shm.matches"), way);
-		if (way == 2)
-			assert_int_equal(apus_writer_set_listener(w, &listener), 0);
-		else
-			AWAIT((way ? apus_writer_matched(w) : matched_by_status(w)) == 1);
-		AWAIT(participant_stat(sender, "shm.matches") == way + 1);
+		has_stalled = !sees_match(writers[way], way);
+		/* Only a machine that stalls the reader for 50 ms makes the look give up. */
+		assert_true(!has_stalled || route_now() - began >= 50 * MSEC);
 	}
 	apus_participant_destroy(sender);
 	apus_participant_destroy(receiver);
@@ -440,7 +519,7 @@ int main(void)
 		cmocka_unit_test(a_reader_that_still_answers_may_pause_longer),
 		cmocka_unit_test(readers_that_cannot_block_are_no_error),
 		cmocka_unit_test(visitors_of_another_topic_do_not_prolong_a_deletion),
-		cmocka_unit_test(whatever_shows_an_idle_match_sets_it_up),
+		cmocka_unit_test(a_single_look_sees_an_old_idle_match),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,7 +51,7 @@ static void a_match_is_idle_until_the_first_write(void **state)
 	assert_int_equal(participant_stat(sender, "shm.matches"), 0);
 	for (uint32_t i = 0; i < 2; i++) {
 		put(writers[i], i);
-		assert_int_equal(apus_writer_matched(writers[i]), 1);
+		AWAIT(apus_writer_matched(writers[i]) == 1);
 		expect_sample(readers[i], i);
 		assert_int_equal(apus_reader_matched(readers[i]), 1);
 	}
@@ -204,7 +204,7 @@ static void get_no_answer(int idx)
 static void leave_in_time(int idx)
 {
 	apus_reader_destroy(readers[idx]);
-	AWAIT(apus_writer_matched(writers[idx]) == 0);
+	AWAIT(idle_matches(writers[idx]) == 0);
 	pthread_mutex_lock(&sender->lock);
 	(void)apus_ctl_shm_warn_if_due(sender, (struct apus_mono){INT64_MAX});
 	pthread_mutex_unlock(&sender->lock);
