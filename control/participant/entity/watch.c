@@ -272,9 +272,12 @@ static char *make_text(const struct apus_ctl_watch_list *list, struct keys keys,
 	if (!condition)
 		fprintf(file, "%ju/%ju ", (uintmax_t)list->additions, (uintmax_t)list->confirmed);
 	fputs(list->member, file);
-	for (size_t i = 0; i < keys.count; i++)
-		if (condition || keys.at[i].is_added)
-			fprintf(file, "%s%s", count++ ? "," : " IN (", keys.at[i].literal);
+	for (size_t i = 0; i < keys.count; i++) {
+		if (condition || keys.at[i].is_added) {
+			fputs_unlocked(count++ ? "," : " IN (", file);
+			fputs_unlocked(keys.at[i].literal, file);
+		}
+	}
 	if (count)
 		fputc(')', file);
 	else
