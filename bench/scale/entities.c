@@ -17,6 +17,7 @@
 static enum { ALONE, LOCAL, SHM, UDP } route;
 static const char *settings[16] = {"worker.mode=spawned"};
 static struct apus_participant *own, *peer;
+static uint32_t sample_count;
 
 /* The counterpart that all entities share, and those of each. */
 static struct item {
@@ -200,6 +201,29 @@ static void make_instance(struct item *it)
 		write_id(shared.writer, it->id);
 }
 
+/* The shared reader keeps a sample of each instance. */
+static void make_sample(struct item *it)
+{
+	make_instance(it);
+	if (shared.writer)
+		must(apus_writer_wait_acked(shared.writer, APUS_INFINITE_NS));
+	sample_count++;
+}
+
+static void make_instance_condition(struct item *it)
+{
+	struct apus_select select = {0};
+
+	make_instance(it);
+	if (!shared.writer)
+		return;
+	take_one(shared.reader);
+	select.instance =
+		apus_reader_lookup_instance(shared.reader, &(struct bench_Keyed){.id = it->id});
+	must(apus_reader_read_condition(shared.reader, &select, &it->condition));
+	must(apus_waitset_attach(shared.waitset, it->condition));
+}
+
 static void add_requester(struct item *it, const char *name)
 {
 	const struct apus_reader_options r = {.size = sizeof(r), .type = &bench_Keyed_type};
@@ -276,6 +300,41 @@ static void use_instance(struct item *it)
 	must(apus_unregister(shared.writer, &(struct bench_Keyed){.id = it->id}));
 }
 
+/* Disposes the instances, newest first, and takes by state at half that rate. */
+static void use_disposed(struct item *it)
+{
+	const struct apus_select select = {.instance_states = APUS_STATE_DISPOSED};
+	struct bench_Keyed sample = {.id = sample_count - 1 - it->id};
+
+	if (!shared.writer)
+		return;
+	must(apus_dispose(shared.writer, &sample));
+	if (it->id % 2)
+		must(apus_take_next(shared.reader, &sample, NULL, &select));
+}
+
+/* Takes the newer half of the samples one by one, while the older half stays. */
+static void use_query(struct item *it)
+{
+	struct apus_sample sample;
+
+	if (!shared.condition)
+		must(apus_reader_query_condition(shared.reader, NULL, "id >= %0",
+						 (const char *[]){numbered("", sample_count / 2)},
+						 1, NULL, &shared.condition));
+	if (it->id % 2 && must(apus_take_where(shared.condition, &sample, 1)))
+		must(apus_return(shared.reader, &sample, 1));
+}
+
+static void use_instance_condition(struct item *it)
+{
+	if (!shared.writer)
+		return;
+	write_id(shared.writer, it->id);
+	must(apus_waitset_wait(shared.waitset, NULL, 0, APUS_INFINITE_NS));
+	take_one(shared.reader);
+}
+
 static void use_requester(struct item *it)
 {
 	struct apus_replier *replier = it->replier ? it->replier : shared.replier;
@@ -321,6 +380,9 @@ static const struct kind {
 	{"guards", share_pair, make_guard, use_guard},
 	{"conditions", share_pair, make_condition, use_condition},
 	{"instances", share_pair, make_instance, use_instance},
+	{"disposals", share_pair, make_sample, use_disposed},
+	{"queried", share_pair, make_sample, use_query},
+	{"instance_conditions", share_pair, make_instance_condition, use_instance_condition},
 	{"requesters", share_replier, make_requester, use_requester},
 	{"services", NULL, make_service, use_requester},
 	{"ports", NULL, make_port, use_port},

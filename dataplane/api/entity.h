@@ -269,8 +269,7 @@ struct apus_mono apus_dp_writer_lock_current(struct apus_writer *writer);
 struct apus_mono apus_dp_reader_lock_current(struct apus_reader *reader);
 /** api/reader.c: a take or read of samples that satisfy `query` (NULL: all) besides. */
 int apus_dp_access(struct apus_reader *r, struct apus_sample *samples_out, uint32_t max,
-		   const struct apus_select *select, const struct apus_dp_predicate *query,
-		   bool take);
+		   const struct apus_select *select, struct apus_dp_query *query, bool take);
 /** A serialised change, for apus_dp_write_payload(). */
 struct apus_dp_payload_write {
 	const void *payload;

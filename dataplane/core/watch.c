@@ -4,6 +4,7 @@
 #include "base/list.h"
 #include "base/shared/cancel.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -150,6 +151,67 @@ void apus_dp_watched_fire(struct apus_dp_watched *watched, uint32_t kinds)
 			apus_dp_watch_fire(w);
 }
 
+static struct apus_dp_watch **bucket_of(const struct apus_dp_watched *watched, uint32_t key)
+{
+	/* Fibonacci hashing. */
+	return &watched->buckets[(uint64_t)(key * 0x9e3779b1u) * watched->bucket_count >> 32];
+}
+
+void apus_dp_watched_fire_key(struct apus_dp_watched *watched, uint32_t key)
+{
+	if (!watched->buckets)
+		return;
+	for (struct apus_dp_watch *w = *bucket_of(watched, key); w; w = w->next)
+		if (w->key == key)
+			apus_dp_watch_fire(w);
+}
+
+static void push(struct apus_dp_watched *watched, struct apus_dp_watch *watch)
+{
+	struct apus_dp_watch **list =
+		watch->key && watched->buckets ? bucket_of(watched, watch->key) : &watched->first;
+
+	APUS_DLIST_PUSH(*list, watch, next, link);
+}
+
+/* Without memory, the table stays as it is. */
+static void grow(struct apus_dp_watched *watched)
+{
+	const uint32_t old_count = watched->bucket_count, new_count = 2 * watched->keyed_count;
+	struct apus_dp_watch **old = watched->buckets;
+	struct apus_dp_watch **buckets = calloc(new_count, sizeof(struct apus_dp_watch *));
+
+	if (!buckets)
+		return;
+	watched->buckets = buckets;
+	watched->bucket_count = new_count;
+	for (uint32_t i = 0; i < old_count; i++) {
+		for (struct apus_dp_watch *w = old[i], *next; w; w = next) {
+			next = w->next;
+			push(watched, w);
+		}
+	}
+	free(old);
+}
+
+static void add(struct apus_dp_watched *watched, struct apus_dp_watch *watch)
+{
+	if (watch->key && ++watched->keyed_count > watched->bucket_count)
+		grow(watched);
+	push(watched, watch);
+}
+
+static void drop(struct apus_dp_watched *watched, struct apus_dp_watch *watch)
+{
+	APUS_DLIST_REMOVE(watch, next, link);
+	watch->next = NULL;
+	if (watch->key && --watched->keyed_count == 0) {
+		free(watched->buckets);
+		watched->buckets = NULL;
+		watched->bucket_count = 0;
+	}
+}
+
 /* Adds `by` to the count of each kind of `mask`, and brings the mask of all in line. */
 static void count(struct apus_dp_watched *watched, uint32_t mask, int by)
 {
@@ -174,11 +236,9 @@ void apus_dp_watched_set(struct apus_dp_watched *watched, struct apus_dp_watch *
 	count(watched, watch->mask, -1);
 	if (watch->sees_logs)
 		watched->seeing_count += (uint32_t)((mask != 0) - (watch->mask != 0));
-	if (!watch->mask && mask) {
-		APUS_DLIST_PUSH(watched->first, watch, next, link);
-	} else if (watch->mask && !mask) {
-		APUS_DLIST_REMOVE(watch, next, link);
-		watch->next = NULL;
-	}
+	if (!watch->mask && mask)
+		add(watched, watch);
+	else if (watch->mask && !mask)
+		drop(watched, watch);
 	watch->mask = mask;
 }

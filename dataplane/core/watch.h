@@ -10,6 +10,9 @@
  * An endpoint's list of watches changes under control's lock *and* the turn of its worker; so either suffices to
  * walk it: workers fire under the turn, control under the lock.
  *
+ * A watch with a *key* concerns one part of its endpoint, such as an instance. It lies in a hash table, so that
+ * firing one key does not pass the watches of the others.
+ *
  * The wake-up that is never lost, all seq_cst:
  *
  *   firing                                   waiting
@@ -45,6 +48,7 @@ struct apus_dp_watch {
 	struct apus_dp_watch *ready_next; /* collected; the target's */
 	bool ready;
 	bool sees_logs; /* constant: its target asks apus_dp_reader_has_sample_in_log() too */
+	uint32_t key;   /* constant; 0: none */
 };
 
 /** The watches of one endpoint. Zero-initialise. */
@@ -53,6 +57,8 @@ struct apus_dp_watched {
 	uint32_t mask;                       /* of all of them */
 	uint32_t seeing_count;               /* with `sees_logs` */
 	uint32_t count[APUS_DP_STATUS_BITS]; /* by kind: there may be thousands */
+	uint32_t keyed_count, bucket_count;
+	struct apus_dp_watch **buckets; /* allocated while keyed_count is not 0 */
 };
 
 /** Somebody who waits. */
@@ -91,13 +97,16 @@ void apus_dp_watch_fire(struct apus_dp_watch *watch);
 
 /** Fires every watch of the list that wants one of `kinds`. */
 void apus_dp_watched_fire(struct apus_dp_watched *watched, uint32_t kinds);
-/** The same; one branch when nobody watches. */
+/** Fires the watches with this key. */
+void apus_dp_watched_fire_key(struct apus_dp_watched *watched, uint32_t key);
+/** As apus_dp_watched_fire(); one branch when nobody watches. */
 static inline void apus_dp_watched_tell(struct apus_dp_watched *watched, uint32_t kinds)
 {
 	if (APUS_UNLIKELY(watched->mask & kinds))
 		apus_dp_watched_fire(watched, kinds);
 }
-/** Adds a watch, removes one, or changes its mask (0: removes); under lock and turn. */
+/** Adds a watch, removes one, or changes its mask (0: removes); under lock and turn. Without memory
+ *  for the table, a watch with a key also fires for all other keys. */
 void apus_dp_watched_set(struct apus_dp_watched *watched, struct apus_dp_watch *watch,
 			 uint32_t mask);
 

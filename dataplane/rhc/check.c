@@ -26,6 +26,23 @@ static void check_order(const struct apus_dp_history *h)
 	apus_invariant(samples + h->withheld_count <= h->options.max_samples);
 }
 
+/* A class of the index is in the order of arrival. Returns the length of the list. */
+static uint32_t check_state_list(const struct apus_dp_history *h, unsigned k)
+{
+	const struct apus_dp_state_index *x = &h->index;
+	uint32_t count = 0, prev = NONE;
+
+	for (uint32_t idx = x->lists[k].first; idx != NONE; prev = idx, idx = x->links[idx].next) {
+		apus_invariant(x->list_of[idx] == k && x->links[idx].prev == prev);
+		apus_invariant(prev == NONE || k >= APUS_DP_STATE_CLASSES ||
+			       h->entries[prev].stamp < h->entries[idx].stamp);
+		count++;
+	}
+	apus_invariant(x->lists[k].last == prev && x->lists[k].count == count);
+	apus_invariant((x->filled >> k & 1) == (count != 0));
+	return count;
+}
+
 /* Each entry is free, withheld or in the history. The index has those in the history. */
 static void check_entries(const struct apus_dp_history *h)
 {
@@ -39,8 +56,8 @@ static void check_entries(const struct apus_dp_history *h)
 		withheld += h->entries[idx].place == APUS_DP_ENTRY_WITHHELD;
 	apus_invariant(unused + withheld + listed == h->entries_used);
 	apus_invariant(h->withheld_count <= withheld && h->entries_used <= h->entry_count);
-	for (unsigned k = 0; k < APUS_DP_STATE_CLASSES; k++)
-		indexed += h->index.classes[k].count;
+	for (unsigned k = 0; h->is_indexed && k < APUS_DP_STATE_LISTS; k++)
+		indexed += check_state_list(h, k);
 	apus_invariant(indexed == (h->is_indexed ? listed : 0));
 }
 

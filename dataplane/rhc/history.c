@@ -33,13 +33,21 @@ static void set_state(struct apus_dp_history *h, struct apus_dp_instance *i, uin
 
 /* ---- memory --------------------------------------------------------------------------------- */
 
+static uint32_t post_count(uint32_t entry_count)
+{
+	return (entry_count + APUS_DP_POST_SPACING - 1) / APUS_DP_POST_SPACING;
+}
+
 static bool resize(struct apus_dp_history *h, uint32_t n, struct apus_shm_arena *arena,
 		   struct apus_budget *budget)
 {
 	const uint32_t used = h->entries_used;
 	const struct apus_dp_array arrays[] = {
-		APUS_DP_ARRAY(h->entries, n, used), APUS_DP_ARRAY(h->extras, n, used),
-		APUS_DP_ARRAY(h->index.links, n, used), APUS_DP_ARRAY(h->index.class_of, n, used),
+		APUS_DP_ARRAY(h->entries, n, used),
+		APUS_DP_ARRAY(h->extras, n, used),
+		APUS_DP_ARRAY(h->index.links, n, used),
+		APUS_DP_ARRAY(h->index.list_of, n, used),
+		APUS_DP_ARRAY(h->index.posts, post_count(n), post_count(used)),
 		APUS_DP_ARRAY(h->listed, n, used)};
 	const size_t array_count = APUS_ARRAY_LENGTH(arrays) - !h->options.is_listed;
 

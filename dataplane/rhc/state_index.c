@@ -1,56 +1,186 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The lists of entries by state; see state_index.h. */
+#include "dataplane/core/watch.h"
 #include "dataplane/rhc/walk.h"
 
 #define NONE APUS_DP_NONE
 
+static uint64_t stamp_of(const struct apus_dp_history *h, uint32_t idx)
+{
+	return h->entries[idx].stamp;
+}
+
+/* ---- the posts ------------------------------------------------------------------------------ */
+
+/* Chooses the post among neighbouring entries, so that no stride of indexes misses all posts. */
+static uint32_t hash_of(uint32_t idx)
+{
+	const uint32_t mixed = (idx / APUS_DP_POST_SPACING + 1) * 0x9e3779b1u;
+
+	return (mixed ^ mixed >> 15) * 0x85ebca6bu;
+}
+
+static bool is_post(uint32_t idx)
+{
+	return hash_of(idx) / (UINT32_MAX / APUS_DP_POST_SPACING + 1) == idx % APUS_DP_POST_SPACING;
+}
+
+static bool is_above(uint32_t a, uint32_t b)
+{
+	return hash_of(a) * APUS_DP_POST_SPACING > hash_of(b) * APUS_DP_POST_SPACING;
+}
+
+static uint32_t *subtree(struct apus_dp_history *h, uint32_t post, bool is_newer)
+{
+	struct apus_dp_links *own = &h->index.posts[post / APUS_DP_POST_SPACING];
+
+	return is_newer ? &own->next : &own->prev;
+}
+
+static APUS_NOINLINE void add_post(struct apus_dp_history *h, uint32_t *link, uint32_t idx)
+{
+	uint32_t *ends[] = {subtree(h, idx, false), subtree(h, idx, true)};
+
+	while (*link != NONE && is_above(*link, idx))
+		link = subtree(h, *link, stamp_of(h, idx) > stamp_of(h, *link));
+	/* The tree below is split into the two subtrees of the new post. */
+	for (uint32_t rest = *link; rest != NONE;) {
+		const bool is_newer = stamp_of(h, rest) > stamp_of(h, idx);
+
+		*ends[is_newer] = rest;
+		ends[is_newer] = subtree(h, rest, !is_newer);
+		rest = *ends[is_newer];
+	}
+	*ends[0] = *ends[1] = NONE;
+	*link = idx;
+}
+
+static APUS_NOINLINE void remove_post(struct apus_dp_history *h, uint32_t *link, uint32_t idx)
+{
+	uint32_t rests[] = {*subtree(h, idx, false), *subtree(h, idx, true)};
+
+	while (*link != idx)
+		link = subtree(h, *link, stamp_of(h, idx) > stamp_of(h, *link));
+	while (rests[0] != NONE && rests[1] != NONE) {
+		const bool is_newer = is_above(rests[1], rests[0]);
+
+		*link = rests[is_newer];
+		link = subtree(h, *link, !is_newer);
+		rests[is_newer] = *link;
+	}
+	*link = rests[rests[0] == NONE];
+}
+
+/* The first entry of a class that has arrived after `stamp`, or NONE. */
+static uint32_t find_after(struct apus_dp_history *h, const struct apus_dp_state_list *l,
+			   uint64_t stamp)
+{
+	uint32_t idx = l->first;
+
+	if (idx == NONE || stamp_of(h, idx) > stamp)
+		return idx;
+	if (stamp_of(h, l->last) <= stamp)
+		return NONE;
+	for (uint32_t post = l->root; post != NONE;) {
+		const bool is_passed = stamp_of(h, post) <= stamp;
+
+		idx = is_passed ? post : idx;
+		post = *subtree(h, post, is_passed);
+	}
+	while (stamp_of(h, idx) <= stamp)
+		idx = h->index.links[idx].next;
+	return idx;
+}
+
+/* ---- the lists ------------------------------------------------------------------------------ */
+
 /* Instance states are the bits 1, 2 and 4. */
-static uint8_t class_of(const struct apus_dp_history *h, const struct apus_dp_sample *e)
+static unsigned class_of(const struct apus_dp_history *h, const struct apus_dp_sample *e)
 {
 	const struct apus_dp_instance *i = apus_dp_history_instance(h, e);
 
-	return (uint8_t)((i->state >> 1) * 4 + !i->view_new * 2 + !e->read);
+	return (unsigned)((i->state >> 1) * 4 + !i->view_new * 2 + !e->read);
+}
+
+/* A bit for each of the three states of a class, in the order of `gains`. */
+static unsigned states_of(unsigned k)
+{
+	return 1u << k / 4 | 8u << k / 2 % 2 | 32u << k % 2;
+}
+
+/* Puts an entry into list `k`, in front of `later` (NONE: at the end). */
+static APUS_ALWAYS_INLINE void link_entry(struct apus_dp_history *h, unsigned k, uint32_t idx,
+					  uint32_t later)
+{
+	struct apus_dp_state_index *x = &h->index;
+	struct apus_dp_state_list *l = &x->lists[k];
+	uint32_t *prev = later == NONE ? &l->last : &x->links[later].prev;
+
+	x->links[idx] = (struct apus_dp_links){*prev, later};
+	*(*prev == NONE ? &l->first : &x->links[*prev].next) = idx;
+	*prev = idx;
+	l->count++;
+	x->filled |= 1u << k;
+	x->list_of[idx] = (uint8_t)k;
+	if (k < APUS_DP_STATE_CLASSES && is_post(idx))
+		add_post(h, &l->root, idx);
+}
+
+static APUS_ALWAYS_INLINE void unlink_entry(struct apus_dp_history *h, uint32_t idx)
+{
+	struct apus_dp_state_index *x = &h->index;
+	const struct apus_dp_links own = x->links[idx];
+	const unsigned k = x->list_of[idx];
+	struct apus_dp_state_list *l = &x->lists[k];
+
+	*(own.prev == NONE ? &l->first : &x->links[own.prev].next) = own.next;
+	*(own.next == NONE ? &l->last : &x->links[own.next].prev) = own.prev;
+	if (--l->count == 0)
+		x->filled &= ~(1u << k);
+	if (l->cursor == idx)
+		l->cursor = own.next;
+	if (l->root != NONE && is_post(idx))
+		remove_post(h, &l->root, idx);
+}
+
+static void report(const struct apus_dp_history *h, uint32_t idx)
+{
+	if (APUS_UNLIKELY(h->index.watched))
+		apus_dp_watched_fire_key(h->index.watched, h->entries[idx].instance_idx + 1);
 }
 
 void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx)
 {
 	const struct apus_dp_sample *e = &h->entries[idx];
-	struct apus_dp_links *own = &h->index.links[idx];
-	const uint8_t k = h->index.class_of[idx] = class_of(h, e);
-	struct apus_dp_state_class *c = &h->index.classes[k];
+	const unsigned k = class_of(h, e);
+	const uint32_t last = h->index.lists[k].last;
 
-	if (c->count++ == 0)
-		h->index.unsorted &= ~(1u << k);
-	else if (h->entries[c->last].stamp > e->stamp)
-		h->index.unsorted |= 1u << k;
-	own->prev = c->last;
-	own->next = NONE;
-	*(c->last == NONE ? &c->first : &h->index.links[c->last].next) = idx;
-	c->last = idx;
 	h->instances.occupied[e->instance_idx / 64] |= UINT64_C(1) << e->instance_idx % 64;
+	link_entry(h, last == NONE || stamp_of(h, last) < e->stamp ? k : k + APUS_DP_STATE_CLASSES,
+		   idx, NONE);
+	report(h, idx);
 }
 
 void apus_dp_index_remove(struct apus_dp_history *h, uint32_t idx)
 {
 	const struct apus_dp_sample *e = &h->entries[idx];
-	struct apus_dp_links *own = &h->index.links[idx];
-	struct apus_dp_state_class *c = &h->index.classes[h->index.class_of[idx]];
 
-	*(own->prev == NONE ? &c->first : &h->index.links[own->prev].next) = own->next;
-	*(own->next == NONE ? &c->last : &h->index.links[own->next].prev) = own->prev;
-	c->count--;
-	if (c->cursor == idx)
-		c->cursor = own->next;
 	if (apus_dp_history_instance(h, e)->first == NONE)
 		h->instances.occupied[e->instance_idx / 64] &=
 			~(UINT64_C(1) << e->instance_idx % 64);
+	unlink_entry(h, idx);
 }
 
 void apus_dp_index_update(struct apus_dp_history *h, uint32_t idx)
 {
-	if (class_of(h, &h->entries[idx]) == h->index.class_of[idx])
+	const unsigned from = h->index.list_of[idx] % APUS_DP_STATE_CLASSES;
+	const unsigned to = class_of(h, &h->entries[idx]);
+
+	if (from == to)
 		return;
-	apus_dp_index_remove(h, idx);
+	for (unsigned left = states_of(to) & ~states_of(from); left; left &= left - 1)
+		h->index.gains[__builtin_ctz(left)]++;
+	unlink_entry(h, idx);
 	apus_dp_index_add(h, idx);
 }
 
@@ -61,86 +191,91 @@ void apus_dp_index_update_instance(struct apus_dp_history *h, const struct apus_
 		apus_dp_index_update(h, idx);
 }
 
-/* Sorts the `count` entries from *list by arrival, and moves *list behind them. Returns the first
- * of the sorted entries. Only `next` is kept up to date. */
-static uint32_t merge_sort(struct apus_dp_history *h, uint32_t *list, uint32_t count)
+static APUS_NOINLINE void switch_on(struct apus_dp_history *h)
 {
-	uint32_t first = *list, *link = &first, a, b;
-
-	if (count == 1) {
-		*list = h->index.links[first].next;
-		h->index.links[first].next = NONE;
-		return first;
-	}
-	a = merge_sort(h, list, count / 2);
-	b = merge_sort(h, list, count - count / 2);
-	while (a != NONE && b != NONE) {
-		uint32_t *older = h->entries[a].stamp < h->entries[b].stamp ? &a : &b;
-
-		*link = *older;
-		link = &h->index.links[*older].next;
-		*older = *link;
-	}
-	*link = a != NONE ? a : b;
-	return first;
+	h->is_indexed = true;
+	for (unsigned k = 0; k < APUS_DP_STATE_LISTS; k++)
+		h->index.lists[k] = (struct apus_dp_state_list){NONE, NONE, 0, NONE, NONE};
+	for (uint32_t idx = h->first; idx != NONE; idx = h->entries[idx].next)
+		apus_dp_index_add(h, idx);
 }
 
-static void sort_class(struct apus_dp_history *h, struct apus_dp_state_class *c)
-{
-	uint32_t list = c->first;
+/* ---- accesses ------------------------------------------------------------------------------- */
 
-	c->first = merge_sort(h, &list, c->count);
-	c->last = NONE;
-	for (uint32_t idx = c->first; idx != NONE; idx = h->index.links[idx].next) {
-		h->index.links[idx].prev = c->last;
-		c->last = idx;
-	}
+/* Sets index.walking to the lists that are selected and not empty. */
+static void select_lists(struct apus_dp_history *h, const struct apus_dp_select *s)
+{
+	/* The classes that each mask allows. */
+	static const uint16_t by_instance[] = {0xfff, 0x00f, 0x0f0, 0x0ff,
+					       0xf00, 0xf0f, 0xff0, 0xfff},
+			      by_view[] = {0xfff, 0x333, 0xccc, 0xfff},
+			      by_sample[] = {0xfff, 0x555, 0xaaa, 0xfff};
+	const uint32_t classes = by_instance[s->instance_states % 8] & by_view[s->view_states % 4] &
+				 by_sample[s->sample_states % 4];
+
+	if (!h->is_indexed)
+		switch_on(h);
+	h->index.walking = h->index.filled & (classes | classes << APUS_DP_STATE_CLASSES);
 }
 
-static bool allows(uint8_t mask, unsigned bit)
-{
-	return mask == 0 || mask >> bit & 1;
-}
-
-/* Sets index.walking to the classes that are selected and not empty. Returns their entry count. */
-static uint32_t select_classes(struct apus_dp_history *h, const struct apus_dp_select *s)
+/* Sorts the waiting entries into the selected classes, and begins each class after `stamp`. */
+static void begin_after(struct apus_dp_history *h, uint64_t stamp)
 {
 	struct apus_dp_state_index *x = &h->index;
-	uint32_t count = 0;
 
-	if (!h->is_indexed) {
-		h->is_indexed = true;
-		for (unsigned k = 0; k < APUS_DP_STATE_CLASSES; k++)
-			x->classes[k] = (struct apus_dp_state_class){NONE, NONE, 0, NONE};
-		for (uint32_t idx = h->first; idx != NONE; idx = h->entries[idx].next)
-			apus_dp_index_add(h, idx);
+	x->walking = (x->walking | x->walking >> APUS_DP_STATE_CLASSES) &
+		     ((1u << APUS_DP_STATE_CLASSES) - 1);
+	for (unsigned left = x->walking; left; left &= left - 1) {
+		const unsigned k = (unsigned)__builtin_ctz(left);
+		struct apus_dp_state_list *l = &x->lists[k];
+
+		for (uint32_t idx; (idx = l[APUS_DP_STATE_CLASSES].first) != NONE;) {
+			unlink_entry(h, idx);
+			link_entry(h, k, idx, find_after(h, l, stamp_of(h, idx)));
+		}
+		l->cursor = find_after(h, l, stamp);
 	}
-	x->walking = 0;
-	for (unsigned k = 0; k < APUS_DP_STATE_CLASSES; k++) {
-		if (x->classes[k].count && allows(s->instance_states, k / 4) &&
-		    allows(s->view_states, k / 2 % 2) && allows(s->sample_states, k % 2)) {
-			x->walking |= 1u << k;
-			count += x->classes[k].count;
+}
+
+/* Rises whenever the masks may have come to allow an entry that was there before. */
+static uint64_t gains_of(const struct apus_dp_state_index *x, const struct apus_dp_select *s)
+{
+	const unsigned states = s->instance_states % 8u % 7 | s->view_states % 4u % 3 << 3 |
+				s->sample_states % 4u % 3 << 5; /* a full mask counts as none */
+	uint64_t sum = 0;
+
+	for (unsigned left = states; left; left &= left - 1)
+		sum += x->gains[__builtin_ctz(left)];
+	return sum;
+}
+
+static APUS_NOINLINE void begin_at_bookmark(struct apus_dp_history *h,
+					    const struct apus_dp_select *s)
+{
+	struct apus_dp_select_mark *b = s->bookmark;
+	const uint64_t gains = gains_of(&h->index, s);
+
+	if (b->gains != gains)
+		*b = (struct apus_dp_select_mark){.gains = gains};
+	begin_after(h, b->stamp);
+	for (uint32_t idx; (idx = apus_dp_index_next(h)) != NONE; b->stamp = stamp_of(h, idx)) {
+		if ((s->stamp_max && stamp_of(h, idx) > s->stamp_max) ||
+		    apus_dp_select_wants(h, s, &h->entries[idx])) {
+			h->index.lists[h->index.list_of[idx]].cursor = idx;
+			break;
 		}
 	}
-	return count;
 }
 
 bool apus_dp_index_begin(struct apus_dp_history *h, const struct apus_dp_select *select)
 {
-	struct apus_dp_state_index *x = &h->index;
-	uint32_t selected = select_classes(h, select);
-
-	if (x->walking & x->unsorted && 2 * selected > h->sample_count + h->invalid_count)
+	select_lists(h, select);
+	if (select->bookmark)
+		begin_at_bookmark(h, select);
+	else if (h->index.walking == h->index.filled)
 		return false;
-	for (unsigned left = x->walking; left; left &= left - 1) {
-		int k = __builtin_ctz(left);
-
-		if (x->unsorted >> k & 1)
-			sort_class(h, &x->classes[k]);
-		x->classes[k].cursor = x->classes[k].first;
-	}
-	x->unsorted &= ~x->walking;
+	else
+		begin_after(h, 0);
 	return true;
 }
 
@@ -149,7 +284,7 @@ uint32_t apus_dp_index_next(struct apus_dp_history *h)
 	uint32_t *oldest = NULL, idx;
 
 	for (unsigned left = h->index.walking; left; left &= left - 1) {
-		uint32_t *cursor = &h->index.classes[__builtin_ctz(left)].cursor;
+		uint32_t *cursor = &h->index.lists[__builtin_ctz(left)].cursor;
 
 		if (*cursor != NONE &&
 		    (!oldest || h->entries[*cursor].stamp < h->entries[*oldest].stamp))
@@ -165,20 +300,42 @@ uint32_t apus_dp_index_next(struct apus_dp_history *h)
 uint32_t apus_dp_index_next_instance(struct apus_dp_history *h, const struct apus_dp_select *select,
 				     uint32_t idx)
 {
-	uint64_t selected = select_classes(h, select);
+	uint64_t selected = 0;
 	const uint32_t used = h->instances.keys.used;
 	uint32_t lowest = NONE;
 
+	select_lists(h, select);
+	for (unsigned left = h->index.walking; left; left &= left - 1)
+		selected += h->index.lists[__builtin_ctz(left)].count;
 	/* Many entries lie close together among the instances. Few are quicker to go through. */
 	if (selected * selected > used) {
 		idx = apus_dp_find_bit(h->instances.occupied, idx, used, true);
 		return idx < used ? idx : NONE;
 	}
 	for (unsigned left = h->index.walking; left; left &= left - 1)
-		for (uint32_t e = h->index.classes[__builtin_ctz(left)].first; e != NONE;
+		for (uint32_t e = h->index.lists[__builtin_ctz(left)].first; e != NONE;
 		     e = h->index.links[e].next)
 			if (h->entries[e].instance_idx >= idx &&
 			    h->entries[e].instance_idx < lowest)
 				lowest = h->entries[e].instance_idx;
 	return lowest;
+}
+
+/* ---- watches of instances ------------------------------------------------------------------- */
+
+void apus_dp_index_report_to(struct apus_dp_history *h, struct apus_dp_watched *watched)
+{
+	if (!h->is_indexed)
+		switch_on(h);
+	h->index.watched = watched;
+}
+
+void apus_dp_index_report_after(struct apus_dp_history *h, uint64_t stamp)
+{
+	if (!h->index.watched)
+		return;
+	h->index.walking = h->index.filled;
+	begin_after(h, stamp);
+	for (uint32_t idx; (idx = apus_dp_index_next(h)) != NONE;)
+		report(h, idx);
 }

@@ -40,13 +40,16 @@ static const struct apus_dp_instance *named(struct apus_dp_history *h,
 	return NULL;
 }
 
+static bool is_short(const struct apus_dp_history *h)
+{
+	return h->sample_count + h->invalid_count <= 64;
+}
+
 /* The index is in the order of arrival. By source, it can only say which instance comes next, and a
  * short history is walked in its own order. */
 static bool may_use_index(const struct apus_dp_history *h)
 {
-	const uint32_t short_count = 64;
-
-	return !h->options.by_source || (h->options.by_instance && h->sample_count > short_count);
+	return !h->options.by_source || (h->options.by_instance && !is_short(h));
 }
 
 static bool has_masks(const struct apus_dp_select *s)
@@ -63,7 +66,7 @@ struct apus_dp_walk apus_dp_walk_narrow(struct apus_dp_history *h, struct apus_d
 
 		walk.all = NONE;
 		walk.one = i ? i->first : NONE;
-	} else if (has_masks(s) && may_use_index(h)) {
+	} else if ((has_masks(s) || (s->bookmark && !is_short(h))) && may_use_index(h)) {
 		walk.by_index = apus_dp_index_begin(h, s);
 	}
 	return walk;

@@ -23,6 +23,8 @@ struct apus_dp_select {
 	uint64_t stamp_max;      /* entries up to this stamp; 0: all */
 	apus_dp_keep_fn *match;  /* a further condition, or NULL */
 	void *match_context;
+	struct apus_dp_select_mark
+		*bookmark; /* or NULL; needs a `match` whose results never change */
 };
 
 struct apus_dp_walk {

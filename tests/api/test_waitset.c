@@ -195,6 +195,161 @@ static void read_and_query_conditions(void **state)
 	apus_participant_destroy(e.p);
 }
 
+enum { MANY = 200 };
+
+static struct apus_shape numbered(int n)
+{
+	struct apus_shape s = {.x = n};
+
+	snprintf(s.color, sizeof(s.color), "%d", n);
+	return s;
+}
+
+static void put_numbered(struct ends *e, int n)
+{
+	const struct apus_shape s = numbered(n);
+
+	put(e, s.color, n);
+}
+
+/* Takes or reads what a condition stands for. Returns the number of samples. */
+static int consume(struct apus_reader *r, struct apus_condition *c, bool take)
+{
+	struct apus_sample s[4];
+	const int count = (take ? apus_take_where : apus_read_where)(c, s, 4);
+
+	assert_true(count > 0);
+	assert_int_equal(apus_return(r, s, (uint32_t)count), 0);
+	return count;
+}
+
+/* Attaches a condition on an instance, whose first sample it takes. */
+static struct apus_condition *attach_instance(struct ends *e, struct apus_waitset *ws, int n,
+					      struct apus_select select)
+{
+	struct apus_shape s = numbered(n);
+	struct apus_condition *c;
+
+	put_numbered(e, n);
+	select.instance = apus_reader_lookup_instance(e->r, &s);
+	assert_int_equal(apus_take_next(e->r, &s, NULL, NULL), 1);
+	assert_int_equal(apus_reader_read_condition(e->r, &select, &c), 0);
+	assert_int_equal(apus_waitset_attach(ws, c), 0);
+	return c;
+}
+
+/* `only` may be NULL. */
+static void expect_true(struct apus_waitset *ws, struct apus_condition *only)
+{
+	struct apus_condition *out[2] = {NULL};
+
+	assert_int_equal(apus_waitset_wait(ws, out, 2, only ? PATIENCE : 0),
+			 only ? 1 : APUS_ETIMEDOUT);
+	assert_ptr_equal(out[0], only);
+}
+
+static void a_condition_for_each_instance(void **state)
+{
+	struct ends e = ends("driven");
+	const struct apus_shape disposed = numbered(7);
+	struct apus_condition *c[MANY], *seen, *orphaned;
+	struct apus_waitset *ws;
+	int fd;
+
+	(void)state;
+	assert_int_equal(apus_waitset_create(&ws), 0);
+	fd = apus_waitset_fd(ws);
+	for (int n = 0; n < MANY; n++)
+		c[n] = attach_instance(&e, ws, n, (struct apus_select){.sample_states = 2});
+	seen = attach_instance(&e, ws, 3, (struct apus_select){.sample_states = 1});
+	orphaned = attach_instance(&e, ws, MANY,
+				   (struct apus_select){.instance_states = APUS_STATE_NO_WRITERS |
+									   APUS_STATE_DISPOSED});
+	for (int n = 0; n < MANY; n++) {
+		expect_true(ws, NULL);
+		put_numbered(&e, n);
+		assert_int_equal(readable(fd), 1);
+		expect_true(ws, c[n]);
+		assert_int_equal(consume(e.r, c[n], true), 1);
+	}
+	/* An instance without a condition wakes nobody. */
+	apus_condition_destroy(c[0]);
+	expect_true(ws, NULL);
+	put_numbered(&e, 0);
+	assert_int_equal(readable(fd), 0);
+	/* A read, a dispose and a departure change states. */
+	put_numbered(&e, 3);
+	expect_true(ws, c[3]);
+	consume(e.r, c[3], false);
+	expect_true(ws, seen);
+	consume(e.r, seen, true);
+	expect_true(ws, NULL);
+	assert_int_equal(apus_dispose(e.w, &disposed), 0);
+	expect_true(ws, c[7]);
+	for (int n = 1; n < MANY; n++)
+		apus_condition_destroy(c[n]);
+	expect_true(ws, NULL);
+	apus_writer_destroy(e.w);
+	expect_true(ws, orphaned);
+	apus_participant_destroy(e.p);
+	apus_condition_destroy(seen);
+	apus_condition_destroy(orphaned);
+	apus_waitset_destroy(ws);
+}
+
+static void the_end_of_an_access_shows_an_instance(void **state)
+{
+	struct ends e = ends("driven");
+	struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = "Frozen", .type = &apus_shape_type};
+	struct apus_writer_options wo = {
+		.size = sizeof(wo), .topic = "Frozen", .type = &apus_shape_type};
+	const struct apus_group_options group = {.access_scope = APUS_SCOPE_GROUP};
+	struct apus_condition *c;
+	struct apus_waitset *ws;
+
+	(void)state;
+	assert_int_equal(apus_publisher_create(e.p, &group, &wo.publisher), 0);
+	assert_int_equal(apus_subscriber_create(e.p, &group, &ro.subscriber), 0);
+	assert_int_equal(apus_writer_new(e.p, &wo, &e.w), 0);
+	assert_int_equal(apus_reader_new(e.p, &ro, &e.r), 0);
+	assert_int_equal(apus_writer_wait_matched(e.w, 1, PATIENCE), 0);
+	assert_int_equal(apus_reader_wait_matched(e.r, 1, PATIENCE), 0);
+	assert_int_equal(apus_waitset_create(&ws), 0);
+	c = attach_instance(&e, ws, 1, (struct apus_select){0});
+	assert_int_equal(apus_subscriber_begin_access(ro.subscriber), 0);
+	put_numbered(&e, 1);
+	expect_true(ws, NULL);
+	assert_int_equal(apus_subscriber_end_access(ro.subscriber), 0);
+	expect_true(ws, c);
+	apus_condition_destroy(c);
+	apus_waitset_destroy(ws);
+	apus_participant_destroy(e.p);
+}
+
+static void a_query_finds_samples_that_it_has_passed(void **state)
+{
+	const struct apus_select disposed = {.instance_states = APUS_STATE_DISPOSED};
+	struct ends e = ends("driven");
+	struct apus_condition *c;
+
+	(void)state;
+	assert_int_equal(apus_reader_query_condition(e.r, &disposed, "x < 50", NULL, 0, NULL, &c),
+			 0);
+	for (int n = 0; n < MANY; n++)
+		put_numbered(&e, n);
+	for (int n = MANY; n--;) {
+		const struct apus_shape s = numbered(n);
+
+		assert_int_equal(apus_dispose(e.w, &s), 0);
+		if (n < 50)
+			assert_int_equal(consume(e.r, c, true), 1);
+		assert_false(apus_condition_triggered(c));
+	}
+	apus_condition_destroy(c);
+	apus_participant_destroy(e.p);
+}
+
 static void status_conditions(void **state)
 {
 	struct ends e = ends("driven");
@@ -344,6 +499,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(guard_conditions),
 		cmocka_unit_test(read_and_query_conditions),
+		cmocka_unit_test(a_condition_for_each_instance),
+		cmocka_unit_test(the_end_of_an_access_shows_an_instance),
+		cmocka_unit_test(a_query_finds_samples_that_it_has_passed),
 		cmocka_unit_test(status_conditions),
 		cmocka_unit_test(a_wait_drives_the_workers_that_remain),
 		cmocka_unit_test(no_wake_up_is_lost),

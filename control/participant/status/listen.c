@@ -93,6 +93,8 @@ void apus_ctl_domain_watch_reader(struct apus_reader *r, struct apus_dp_watch *w
 	pthread_mutex_lock(&r->participant->lock);
 	apus_dp_reader_turn(r);
 	apus_dp_watched_set(&r->dp->watched, watch, mask);
+	if (watch->key && !r->dp->config.sink)
+		apus_dp_index_report_to(&r->dp->inbox.history, &r->dp->watched);
 	apus_dp_reader_want_alarm(r->dp, apus_mono_now());
 	apus_dp_worker_end_turn(r->worker);
 	pthread_mutex_unlock(&r->participant->lock);

@@ -79,7 +79,7 @@ struct apus_condition {
 	struct apus_select select;
 	bool takes_any; /* READ: it has neither a selection nor a query */
 	struct apus_guid related_writer;
-	struct apus_dp_predicate *query;
+	struct apus_dp_query query;          /* its predicate may be NULL */
 	struct apus_condition *next, **link; /* the endpoint's list; under control's lock */
 };
 
@@ -195,7 +195,7 @@ int apus_reader_query_condition(struct apus_reader *reader, const struct apus_se
 		apus_ctl_filter_free(query);
 		return rc;
 	}
-	c->query = query;
+	c->query.predicate = query;
 	c->takes_any = false;
 	*condition_out = c;
 	return 0;
@@ -277,6 +277,11 @@ int apus_guard_set(struct apus_condition *guard, bool triggered)
 	return 0;
 }
 
+static struct apus_dp_query *query_of(struct apus_condition *c)
+{
+	return c->query.predicate ? &c->query : NULL;
+}
+
 static bool has_samples(struct apus_condition *c)
 {
 	struct apus_reader *r = c->reader;
@@ -289,7 +294,8 @@ static bool has_samples(struct apus_condition *c)
 	if (!has) {
 		apus_dp_reader_show(r);
 		has = !apus_dp_reader_is_idle(r->dp, &(struct apus_mono){0}) &&
-		      apus_dp_reader_has(r->dp, &c->select, c->query, apus_dp_access_time(r->dp));
+		      apus_dp_reader_has(r->dp, &c->select, query_of(c),
+					 apus_dp_access_time(r->dp));
 	}
 	apus_dp_worker_end_turn(r->worker);
 	return has;
@@ -334,7 +340,7 @@ static int access_where(struct apus_condition *c, struct apus_sample *samples_ou
 	if (!c->reader)
 		return APUS_ECLOSED;
 	return apus_dp_access(c->reader, samples_out, max, c->takes_any ? NULL : &c->select,
-			      c->query, take);
+			      query_of(c), take);
 }
 
 int apus_take_where(struct apus_condition *condition, struct apus_sample *samples_out, uint32_t max)
@@ -454,6 +460,8 @@ static int join(struct apus_waitset *ws, struct apus_condition *c)
 	a->watch.target = &ws->target;
 	a->watch.owner = a;
 	a->watch.sees_logs = c->takes_any;
+	/* A condition on one instance needs no look when another changes (rhc/state_index.h). */
+	a->watch.key = c->select.next_instance ? 0 : (uint32_t)c->select.instance;
 	a->condition = c;
 	a->waitset = ws;
 	APUS_DLIST_PUSH(ws->attachments, a, of_waitset, waitset_link);
@@ -542,7 +550,7 @@ void apus_condition_destroy(struct apus_condition *condition)
 		pthread_mutex_unlock(&p->lock);
 	}
 	pthread_mutex_unlock(&life);
-	apus_ctl_filter_free(condition->query);
+	apus_ctl_filter_free(condition->query.predicate);
 	free(condition);
 }
 

@@ -45,10 +45,10 @@ static bool matches(void *context, const struct apus_dp_sample *e)
 
 static const struct apus_dp_select *select_of(const struct apus_dp_reader *r,
 					      const struct apus_select *select,
-					      const struct apus_dp_predicate *query,
-					      struct selection *s)
+					      struct apus_dp_query *query, struct selection *s)
 {
-	*s = (struct selection){.history = &r->inbox.history, .query = query};
+	*s = (struct selection){.history = &r->inbox.history,
+				.query = query ? query->predicate : NULL};
 	if (select) {
 		s->select = (struct apus_dp_select){.instance_states = select->instance_states,
 						    .sample_states = select->sample_states,
@@ -62,6 +62,7 @@ static const struct apus_dp_select *select_of(const struct apus_dp_reader *r,
 	if (s->related || query) {
 		s->select.match = matches;
 		s->select.match_context = s;
+		s->select.bookmark = query ? &query->bookmark : NULL;
 	}
 	return &s->select;
 }
@@ -114,7 +115,7 @@ static APUS_NOINLINE uint32_t refresh(struct apus_dp_reader *r, const struct apu
 }
 
 bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select *select,
-			const struct apus_dp_predicate *query, struct apus_mono now)
+			struct apus_dp_query *query, struct apus_mono now)
 {
 	struct apus_dp_walk walk;
 	struct selection s;
@@ -149,9 +150,13 @@ int apus_dp_reader_fd(struct apus_dp_reader *reader, struct apus_mono now)
 
 void apus_dp_group_thaw(struct apus_dp_subscriber *g, struct apus_mono now)
 {
+	const uint64_t frozen = g->frozen;
+
 	g->frozen = 0;
 	for (struct apus_dp_reader *r = g->first; r; r = r->group.next) {
 		r->group.listed_count = 0;
+		if (frozen)
+			apus_dp_index_report_after(&r->inbox.history, frozen);
 		if (apus_dp_reader_available(r, now))
 			apus_dp_reader_raise(r);
 	}
@@ -294,7 +299,7 @@ static APUS_ALWAYS_INLINE bool walk_history(struct apus_dp_reader *r,
 
 /* Fills the rest of the results from the samples that are selected. Returns as walk_history(). */
 static APUS_NOINLINE bool walk_selected(struct apus_dp_reader *r, const struct apus_select *select,
-					const struct apus_dp_predicate *query, bool removes,
+					struct apus_dp_query *query, bool removes,
 					struct apus_dp_take *take, struct apus_mono now)
 {
 	/* A sample of another reader of the group may be next (DDS 1.4 §2.2.2.5.3.8). */
@@ -455,8 +460,8 @@ void apus_dp_take_stored(struct apus_dp_reader *r, struct apus_dp_take *take, st
 }
 
 int apus_dp_reader_access_where(struct apus_dp_reader *reader, const struct apus_select *select,
-				const struct apus_dp_predicate *query, bool take,
-				struct apus_mono now, struct apus_sample *samples_out, uint32_t max)
+				struct apus_dp_query *query, bool take, struct apus_mono now,
+				struct apus_sample *samples_out, uint32_t max)
 {
 	struct apus_dp_take results = {.max = max, .loans = samples_out};
 

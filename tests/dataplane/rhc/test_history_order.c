@@ -397,6 +397,109 @@ static void purge_forgets_samples_of_disposed_instances(void **state)
 	fini();
 }
 
+/* ---- long histories, whose index has posts -------------------------------------------------- */
+
+static uint32_t match_count;
+
+static bool is_seventh(void *context, const struct apus_dp_sample *e)
+{
+	(void)context;
+	match_count++;
+	return e->valid_data && e->record.slot_ref % 7 == 0;
+}
+
+static void init_long(bool by_instance)
+{
+	struct apus_dp_history_options o = options();
+
+	o.by_instance = by_instance;
+	o.max_samples = o.max_samples_per_instance = 4000;
+	init(&o);
+}
+
+static uint32_t draw(uint32_t count)
+{
+	static uint64_t seed = 1;
+
+	seed = seed * 6364136223846793005u + 1442695040888963407u;
+	return (uint32_t)(seed >> 33) % count;
+}
+
+/* Reads or takes a few entries, which must be the oldest that a scan of the whole history selects. */
+static uint32_t compare_with_scan(const struct apus_dp_select *s, bool take)
+{
+	uint64_t stamps[3];
+	uint32_t count = 0;
+
+	for (uint32_t idx = h.first; idx != APUS_DP_NONE && count < 3; idx = h.entries[idx].next)
+		if (apus_dp_select_wants(&h, s, &h.entries[idx]))
+			stamps[count++] = h.entries[idx].stamp;
+	assert_int_equal(get(s, take, 3), count);
+	for (uint32_t n = 0; n < count; n++)
+		assert_int_equal(loans[n].entry->stamp, stamps[n]);
+	give_back((int)count);
+	return count;
+}
+
+static void selections_agree_with_a_scan(void **state)
+{
+	enum { SELECTS = 8 * 4 * 4 };
+	struct apus_dp_select_mark bookmarks[SELECTS] = {0};
+	uint32_t found = 0, longest = 0;
+
+	(void)state;
+	init_long(false);
+	for (uint32_t step = 0; step < 30000; step++) {
+		const uint32_t k = draw(SELECTS), kind = draw(16);
+		const char key = (char)draw(64);
+		struct apus_dp_select s = {.instance_states = (uint8_t)(k / 16),
+					   .view_states = k / 4 % 4,
+					   .sample_states = k % 4};
+
+		if (kind < 8 && h.sample_count < 1000) {
+			put(key, 0, clock_ns);
+		} else if (kind == 8) {
+			history_change(&h, instance(key), record(0, clock_ns),
+				       draw(2) ? APUS_DP_DISPOSE : APUS_DP_UNREGISTER);
+		} else if (kind > 8) {
+			if (kind > 11) {
+				s.match = is_seventh;
+				s.bookmark = &bookmarks[k];
+			}
+			if (draw(8) == 0)
+				s.stamp_max = *h.stamp - draw(200) % *h.stamp;
+			found += compare_with_scan(&s, draw(3) == 0);
+		}
+		longest = h.sample_count > longest ? h.sample_count : longest;
+	}
+	assert_true(found > 10000 && longest == 1000);
+	fini();
+}
+
+/* By takes, and by reads of what is unread. */
+static void a_drain_passes_each_rejected_sample_once(void **state)
+{
+	(void)state;
+	for (int take = 0; take < 2; take++) {
+		const struct apus_dp_select s = {.sample_states = take ? 0 : APUS_SAMPLE_NOT_READ,
+						 .match = is_seventh,
+						 .bookmark = &(struct apus_dp_select_mark){0}};
+
+		init_long(true);
+		for (uint32_t n = 0; n < 3500; n++)
+			put((char)(n % 64), 0, clock_ns);
+		match_count = 0;
+		for (uint32_t n = 0; n < 3500; n += 7) {
+			assert_int_equal(get(&s, take, 1), 1);
+			assert_int_equal(loans[0].entry->record.slot_ref, n);
+			give_back(1);
+		}
+		assert_int_equal(get(&s, take, 1), 0);
+		assert_in_range(match_count, 3500, 2 * 3500);
+		fini();
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -409,6 +512,8 @@ int main(void)
 		cmocka_unit_test(by_source_the_latest_says_what_the_state_is),
 		cmocka_unit_test(purge_forgets_instances_without_writers),
 		cmocka_unit_test(purge_forgets_samples_of_disposed_instances),
+		cmocka_unit_test(selections_agree_with_a_scan),
+		cmocka_unit_test(a_drain_passes_each_rejected_sample_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
