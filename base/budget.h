@@ -63,6 +63,12 @@ static inline uint64_t apus_budget_left(const struct apus_budget *budget)
 	return least;
 }
 
+/** False as long as any lack of memory has been the system's. */
+static inline bool apus_budget_has_refused(const struct apus_budget *budget)
+{
+	return budget && apus_counter_get(&budget->refusals) != 0;
+}
+
 /** Charges `bytes`. Returns false, and charges nothing, if they do not fit. Free buffers of any pool
  *  of the participant may be released meanwhile. */
 static inline bool apus_budget_charge(struct apus_budget *budget, size_t bytes)

@@ -2,6 +2,8 @@
 /* The cause of each thread's last failed call; see error.h. */
 #include "base/error.h"
 
+#include <errno.h>
+
 static _Thread_local struct {
 	int result; /* 0: no cause is recorded */
 	struct apus_message cause;
@@ -21,6 +23,7 @@ void apus_error_set(int result, const char *format, ...)
 void apus_error_clear(void)
 {
 	last.result = 0;
+	errno = 0;
 }
 
 bool apus_error_is_set(int result)

@@ -34,7 +34,7 @@ __attribute__((cold, format(printf, 2, 3))) void apus_error_set(int result, cons
 	apus_fail(APUS_EINVAL, "%s(): an argument is NULL, out of range or of the wrong kind", \
 		  __func__)
 
-/** Forgets the recorded cause. A slow call starts with this if some of its failures record none. */
+/** Forgets the recorded cause and errno. A slow call starts with this if some of its failures record none. */
 void apus_error_clear(void);
 
 /** True if the calling thread has recorded a cause for `result`. */

@@ -4,6 +4,7 @@
 #include "base/shared/cancel.h"
 #include "base/process_lock.h"
 #include "base/page.h"
+#include "base/shared/refusal.h"
 #include "shm/atomic.h"
 #include "shm/sparse.h"
 
@@ -85,10 +86,15 @@ int apus_shm_group_directory(const char *configured, gid_t group, char *path_out
 
 const char *apus_shm_directory_error(int error)
 {
+	static _Thread_local char text[APUS_REFUSAL_BYTES];
+	const char *limit = apus_describe_limit(errno, text);
+
 	switch (error) {
 	case APUS_EPERM:
 		return "must be a directory of yours, not a link, that nobody else may enter (chmod 700)";
-	case APUS_EIO: return "cannot be made; does its parent exist, and may you write there?";
+	case APUS_EIO:
+		return limit ? limit
+			     : "cannot be made; does its parent exist, and may you write there?";
 	case APUS_ELIMIT: return "its whole path is too long for a socket in it (66 bytes at most)";
 	default: return apus_strerror(error);
 	}

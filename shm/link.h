@@ -58,7 +58,7 @@ int apus_shm_group_directory(const char *configured, gid_t group, char *path_out
 /** The part of that call that makes and checks the directory of a group. */
 int apus_shm_check_group_directory(const char *path, gid_t group);
 
-/** What an error of that call means, for people; static storage. */
+/** What an error of that call means, for people. It reads errno. Valid until the thread's next call. */
 const char *apus_shm_directory_error(int error);
 
 /** Who meets where: what has to be the same for two processes to meet in a directory. */

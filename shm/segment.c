@@ -17,6 +17,7 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -78,9 +79,16 @@ int apus_shm_commit(int fd, uint64_t offset, size_t bytes)
 static int map_region(size_t bytes, bool huge, bool is_sparse, struct apus_shm_segment *out)
 {
 	APUS_DEFER_CANCEL;
-	int fd = memfd_create("apus", MFD_CLOEXEC | MFD_ALLOW_SEALING | (huge ? HUGE_FLAGS : 0));
+	struct rlimit limit;
 	void *base;
+	int fd;
 
+	/* ftruncate() beyond this limit would raise SIGXFSZ. */
+	if (getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur < bytes) {
+		errno = EFBIG;
+		return APUS_ENOMEM;
+	}
+	fd = memfd_create("apus", MFD_CLOEXEC | MFD_ALLOW_SEALING | (huge ? HUGE_FLAGS : 0));
 	if (fd < 0)
 		return APUS_ENOMEM;
 	if (ftruncate(fd, (off_t)bytes) != 0)

@@ -341,7 +341,6 @@ static int run(const struct command *command, int argc, char **argv)
 	if (s.values.retention.keeps_disposes)
 		s.values.retention.disposed_ns = DISPOSED_NS;
 	s.values.inspection.topics = &s.topics;
-	signal(SIGXFSZ, SIG_IGN);
 	signal(SIGBUS, on_bus_error);
 	rc = topics_init(&s.topics, (const char *const *)argv, (size_t)word_count, NULL);
 	if (rc == EXIT_DONE)

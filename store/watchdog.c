@@ -7,6 +7,7 @@
 
 #include <stdatomic.h>
 
+#include "base/shared/refusal.h"
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
 
@@ -65,7 +66,8 @@ int watchdog_start(struct watchdog *w, struct store *store)
 	*w = (struct watchdog){store};
 	sem_init(&w->stop, 0, 0);
 	rc = pthread_create(&w->thread, NULL, watch, w);
-	return rc ? complain_failed("cannot start a thread: %s", strerror(rc)) : EXIT_DONE;
+	return rc ? complain_failed("cannot start a thread: %s", apus_thread_refusal(rc))
+		  : EXIT_DONE;
 }
 
 void watchdog_stop(struct watchdog *w)

@@ -16,9 +16,9 @@
 #include "control/participant/status/status.h"
 
 #include "base/shared/cancel.h"
+#include "base/shared/refusal.h"
 #include "base/error.h"
 #include "base/fresh.h"
-#include "base/locked_memory.h"
 #include "base/log.h"
 #include "base/machine.h"
 #include "base/thread.h"
@@ -181,6 +181,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		rc = apus_ctl_domain_open_queue(p, q, why, why_bytes, &c.queue);
 	if (rc != 0)
 		return rc;
+	q->unicast_fd = -1; /* the queue has taken it over */
 	rc = apus_ctl_times_attach(c.queue);
 	if (rc == 0)
 		rc = apus_dp_worker_create(&c, worker_out);
@@ -266,9 +267,9 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	if (p->config.multicast != APUS_CTL_MULTICAST_OFF)
 		apus_ctl_domain_add_groups(p, &q, p->net->ports.meta_multicast);
 	rc = open_worker(p, &q, true, NULL, &p->control, why, why_bytes);
+	claim.meta_fd = q.unicast_fd;
 	if (rc != 0)
 		goto release;
-	claim.meta_fd = -1;
 	for (uint32_t i = 0; i < p->config.worker_count; i++) {
 		apus_ctl_domain_queue_config(p, &q);
 		q.worker_idx = i;
@@ -276,10 +277,9 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 		q.unicast_fd = claim.user_fd;
 		q.unicast_port = i == 0 ? claim.ports.user_unicast : 0;
 		rc = open_worker(p, &q, false, NULL, &p->workers[i], why, why_bytes);
+		claim.user_fd = q.unicast_fd;
 		if (rc != 0)
 			break;
-		if (i == 0)
-			claim.user_fd = -1;
 		p->worker_count++;
 	}
 release:
@@ -343,7 +343,7 @@ static int spawn_workers(struct apus_participant *p, char *why, size_t why_bytes
 				 core);
 		else
 			snprintf(why, why_bytes, "cannot start worker %u: %s", i,
-				 apus_strerror(rc));
+				 apus_thread_refusal(errno));
 		return rc;
 	}
 	return 0;
@@ -638,7 +638,7 @@ static int start_control(struct apus_participant *p, char *why, size_t why_bytes
 		return 0;
 	snprintf(why, why_bytes, "cannot start the control thread%s: %s",
 		 p->config.control_core >= 0 ? " on the core that control.core names" : "",
-		 strerror(rc));
+		 apus_thread_refusal(rc));
 	return APUS_EIO;
 }
 
@@ -854,6 +854,23 @@ static void close_parts(struct apus_participant *p)
 	apus_log_release();
 }
 
+/* Completes the reason of a failed start with the limit behind its last failed system call. */
+static void explain(int rc, int error, char *why, size_t why_bytes)
+{
+	const size_t length = strlen(why);
+	const char *limit = apus_limit_behind(error);
+
+	if (!limit)
+		limit = apus_limit_behind(EAGAIN); /* mlockall() makes calls fail in many ways */
+	if ((rc != APUS_ENOMEM && rc != APUS_EIO) || strstr(why, "raise "))
+		limit = NULL;
+	if (limit)
+		snprintf(why + length, why_bytes - length, "%s%s", length ? "; " : "", limit);
+	else if (length == 0)
+		snprintf(why, why_bytes, "%s",
+			 rc == APUS_EIO && error ? strerror(error) : apus_strerror(rc));
+}
+
 static int create(const struct apus_config *config, struct apus_participant **participant_out,
 		  char *why, size_t why_bytes)
 {
@@ -863,14 +880,17 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	if (rc != 0)
 		return rc;
 	p = allocate();
-	if (!p)
+	if (!p) {
+		explain(APUS_ENOMEM, ENOMEM, why, why_bytes);
 		return APUS_ENOMEM;
+	}
 	reserve_descriptors(); /* before the log thread starts, as is the next step */
 	if (apus_ctl_config_of(config)->worker_mode == APUS_CTL_DRIVEN)
 		apus_biased_locks_enable();
 	rc = apus_log_acquire();
 	if (rc != 0) {
-		snprintf(why, why_bytes, "cannot start the log thread: %s", strerror(rc));
+		snprintf(why, why_bytes, "cannot start the log thread: %s",
+			 apus_thread_refusal(rc));
 		free(p);
 		return APUS_EIO;
 	}
@@ -881,14 +901,16 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 	p->netwatch_fd = -1;
 	apus_ctl_reclaim_open(p);
 	apus_mutex_init(&p->lock, PTHREAD_MUTEX_NORMAL);
+	errno = 0;
 	rc = apus_ctl_domain_listen_open(p);
+	if (rc != 0)
+		snprintf(why, why_bytes, "cannot create an eventfd: %s", apus_refusal(errno));
 	if (rc == 0)
 		rc = apus_ctl_security_open(p, why, why_bytes);
 	if (rc == 0)
 		rc = open_parts(p, why, why_bytes);
 	if (rc != 0) {
-		if (why[0] == '\0')
-			snprintf(why, why_bytes, "%s", apus_strerror(rc));
+		explain(rc, errno, why, why_bytes);
 		close_parts(p);
 		return rc;
 	}
@@ -925,8 +947,6 @@ int apus_participant_create(const struct apus_config *config,
 		return apus_fail(APUS_EINVAL, "participant_out is NULL");
 	rc = config ? create(config, participant_out, reason, sizeof(reason))
 		    : create_from_environment(participant_out, reason, sizeof(reason));
-	if (rc == APUS_ENOMEM || rc == APUS_EIO)
-		apus_explain_locked_memory(reason, sizeof(reason));
 	if (why)
 		snprintf(why, why_bytes, "%s", reason);
 	return rc == 0 ? 0 : apus_fail(rc, "%s", *reason ? reason : apus_strerror(rc));

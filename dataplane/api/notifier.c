@@ -4,6 +4,7 @@
 
 #include "base/shared/cancel.h"
 #include "base/error.h"
+#include "base/shared/refusal.h"
 #include "dataplane/api/write.h"
 
 #include <stdlib.h>
@@ -33,7 +34,7 @@ static int create(struct apus_writer *writer, struct apus_reader *reader,
 	n->sleeper.fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (n->sleeper.fd < 0) {
 		free(n);
-		return apus_fail(APUS_EIO, "no file descriptor is left; raise `ulimit -n`");
+		return apus_fail(APUS_EIO, "cannot create an eventfd: %s", apus_refusal(errno));
 	}
 	n->writer = writer;
 	n->fork_count = writer ? writer->fork_count : reader->fork_count;

@@ -209,6 +209,8 @@ void apus_dp_reader_check_header(struct apus_dp_reader_state *s, const uint8_t *
 				 size_t payload_bytes);
 /** Reports a sample that does not fit the type in its writer's dialect. */
 void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s);
+/** Reports that the system refuses to map the memory in which a sample lies. */
+void apus_dp_reader_warn_unmapped(struct apus_dp_reader *r);
 /** Records and reports that a limit has been reached. is_dropped: a sample was lost by it. */
 void apus_dp_reader_note_limit(struct apus_dp_reader *r, enum apus_dp_refusal why,
 			       apus_instance instance, bool is_dropped);

@@ -3,8 +3,10 @@
  * What a reader tells others: watchers, its eventfd and the log. Timed statuses are derived when
  * the application asks, and by an alarm for an application that waits.
  */
+#include "base/error.h"
 #include "base/shared/cancel.h"
 #include "base/log.h"
+#include "base/shared/refusal.h"
 #include "wire/cdr/transcode.h"
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/internal.h"
@@ -52,7 +54,7 @@ int apus_dp_reader_watch_fd(struct apus_dp_reader *reader, struct apus_mono now)
 	if (reader->events.fd < 0)
 		reader->events.fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (reader->events.fd < 0)
-		return APUS_EIO;
+		return apus_fail(APUS_EIO, "cannot create an eventfd: %s", apus_refusal(errno));
 	reader->events.interest++;
 	apus_dp_reader_want_alarm(reader, now);
 	return reader->events.fd;
@@ -111,6 +113,13 @@ void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s)
 			s->reader->topic, APUS_GUID_ARGS(s->guid));
 }
 
+void apus_dp_reader_warn_unmapped(struct apus_dp_reader *r)
+{
+	if (warns(r, APUS_DP_REFUSED_SLOTS))
+		apus_warn("reader \"%s\": cannot map the shared memory of a sample: %s", r->topic,
+			  apus_refusal(ENOMEM));
+}
+
 static void warn_of_limit(const struct apus_dp_reader *r, enum apus_dp_refusal why, bool is_dropped)
 {
 	static const char *const names[][2] = {
@@ -124,12 +133,15 @@ static void warn_of_limit(const struct apus_dp_reader *r, enum apus_dp_refusal w
 	uint32_t value = why == APUS_DP_REFUSED_INSTANCES ? h->instances.options.capacity
 			 : why == APUS_DP_REFUSED_SAMPLES ? h->options.max_samples
 							  : h->options.max_samples_per_instance;
+	const char *limit = r->config.grows && !apus_budget_has_refused(r->pool.budget)
+				    ? apus_memory_limit()
+				    : NULL;
 
 	if (why == APUS_DP_REFUSED_SLOTS ||
 	    (why == APUS_DP_REFUSED_INSTANCES && h->instances.keys.count < value))
-		apus_warn("reader \"%s\": %s: out of memory; take and return samples, or raise "
-			  "memory.budget_mib",
-			  r->topic, effect);
+		apus_warn("reader \"%s\": %s: out of memory%s%s", r->topic, effect,
+			  limit ? ": " : "; take and return samples, or raise memory.budget_mib",
+			  limit ? limit : "");
 	else
 		apus_warn("reader \"%s\": %s: %s (%u) reached; raise it in the QoS or set %s",
 			  r->topic, effect, names[why][0], value, names[why][1]);

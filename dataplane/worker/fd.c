@@ -9,7 +9,9 @@
  * one that is too late.
  */
 #include "dataplane/core/shm_match.h"
+#include "base/error.h"
 #include "base/shared/cancel.h"
+#include "base/shared/refusal.h"
 #include "dataplane/worker/worker.h"
 
 #include <sys/epoll.h>
@@ -39,7 +41,7 @@ int apus_dp_worker_fd(struct apus_dp_worker *worker)
 			close(set);
 		if (timer >= 0)
 			close(timer);
-		return APUS_EIO;
+		return apus_fail(APUS_EIO, "cannot create a descriptor: %s", apus_refusal(errno));
 	}
 	worker->event_fd = set;
 	worker->timer_fd = timer;

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/shared/refusal.h"
 #include "toolkit/common/terminal.h"
 
 #define NAME_BYTES (PATH_MAX + 32)
@@ -23,7 +24,7 @@ typedef bool fill_fn(struct database *from, struct database *to);
 
 static bool fail_on(const char *path)
 {
-	complain("%s: %s", path, strerror(errno));
+	complain("%s: %s", path, apus_refusal(errno));
 	return false;
 }
 

@@ -24,6 +24,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/shared/refusal.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/private_file.h"
 #include "toolkit/common/terminal.h"
@@ -175,7 +176,7 @@ bool disk_reads_alone(struct database *d)
 	d->lock_fd = open(d->real_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (d->lock_fd < 0 || fstat(d->lock_fd, &file) != 0 || !S_ISREG(file.st_mode)) {
 		complain("%s: %s", d->path,
-			 d->lock_fd < 0 ? strerror(errno) : "not a regular file");
+			 d->lock_fd < 0 ? apus_refusal(errno) : "not a regular file");
 		d->failed = true;
 		return false;
 	}
@@ -388,9 +389,7 @@ void disk_reserve(struct database *d)
 	if (!error && bytes > now.st_size && allocate(d->lock_fd, now.st_size, bytes + ahead) != 0)
 		error = allocate(d->lock_fd, now.st_size, bytes);
 	if (error)
-		complain("%s: %s; if the disk is full, free some space, or start the store again "
-			 "with a smaller --max-size",
-			 d->path, strerror(error));
+		complain("%s: %s%s", d->path, apus_refusal(error), sql_size_remedy(d, error));
 	d->failed |= error != 0;
 }
 

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/shared/refusal.h"
 #include "toolkit/common/private_file.h"
 #include "toolkit/common/terminal.h"
 
@@ -83,7 +84,7 @@ int file_lock(const char *path)
 			 strerror(errno));
 	else
 		complain("%s: %s", path,
-			 errno == EWOULDBLOCK ? "another store is using it" : strerror(errno));
+			 errno == EWOULDBLOCK ? "another store is using it" : apus_refusal(errno));
 	if (fd >= 0)
 		close(fd);
 	return -1;

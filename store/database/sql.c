@@ -10,6 +10,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/shared/refusal.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
@@ -27,11 +28,27 @@ static const char *remedy(int error)
 	case SQLITE_NOTADB: return "; choose another file, or restore a backup if it is damaged";
 	case SQLITE_READONLY:
 		return "; this user must be able to write the file, its -wal and -shm files, and their directory";
-	case SQLITE_FULL:
-		return "; free some space, or start the store again with a smaller --max-size";
+	case SQLITE_FULL: return "; free some space";
 	case SQLITE_IOERR: return "; check whether the disk is full or failing";
 	default: return "";
 	}
+}
+
+const char *sql_size_remedy(const struct database *d, int error)
+{
+	return d->disk && d->last_id && (error == ENOSPC || error == EDQUOT || error == EFBIG)
+		       ? ", or start the store again with a smaller --max-size"
+		       : "";
+}
+
+/* SQLite does not note errno on every path. */
+static int system_error(const struct database *d, int error)
+{
+	const int last = errno, noted = sqlite3_system_errno(d->db);
+
+	if (error != SQLITE_IOERR && error != SQLITE_CANTOPEN)
+		return 0;
+	return noted ? noted : last;
 }
 
 bool sql_corrupt(struct database *d, const char *what)
@@ -47,11 +64,15 @@ bool sql_corrupt(struct database *d, const char *what)
 bool sql_fail(struct database *d)
 {
 	const int error = sqlite3_errcode(d->db);
+	const int cause = error == SQLITE_FULL ? ENOSPC : system_error(d, error);
+	const char *limit = error == SQLITE_FULL ? NULL : apus_limit_behind(cause);
 
 	if (error == SQLITE_CORRUPT || error == SQLITE_ERROR || error == SQLITE_CONSTRAINT)
 		return sql_corrupt(d, sqlite3_errmsg(d->db));
 	if (!d->failed)
-		complain("%s: %s%s", d->path, shown(sqlite3_errmsg(d->db)), remedy(error));
+		complain("%s: %s%s%s%s", d->path, shown(sqlite3_errmsg(d->db)),
+			 limit ? "; " : remedy(error), limit ? limit : "",
+			 limit || error == SQLITE_FULL ? sql_size_remedy(d, cause) : "");
 	d->failed = true;
 	return false;
 }

@@ -40,6 +40,8 @@ bool sql_open(struct database *d, const char *name, int mode);
 bool sql_copy(struct database *from, struct database *to);
 /** Each complains once, sets `failed` and returns false: for SQLite's last error, and for damaged metadata. */
 bool sql_fail(struct database *d);
+/** Continues the remedy for an errno value, if a running store would get by with fewer samples. */
+const char *sql_size_remedy(const struct database *d, int error);
 bool sql_corrupt(struct database *d, const char *what);
 /** calloc() that fails the database. */
 void *sql_allocate(struct database *d, size_t bytes);

@@ -155,6 +155,15 @@ class Dialects(unittest.TestCase):
         self.assertIn(".bound = 29", self.source_of("struct S { long a[N29]; };",
                                                     *(word for i in range(30) for word in (f"-I{i}", f"-DN{i}={i}"))))
 
+    def test_a_refused_write_is_named_and_leaves_no_file(self):
+        (self.folder / "s.idl").write_text(PLAIN)
+        for limit in (10, 400):  # of the scratch files, and of the output
+            done = subprocess.run(["prlimit", f"--fsize={limit}", COMPILER, "-x", "final", "s.idl"], cwd=self.folder,
+                                  capture_output=True, text=True, timeout=60, check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(f"only {limit} bytes; raise ulimit -f", done.stderr)
+            self.assertEqual([*self.folder.glob("s.[ch]")], [])
+
     def test_shared_labels(self):
         idl = "module m { enum A { X, Y }; enum B { Y, Z }; const B K = Y; const A L = A::Y; };"
         self.source_of(idl)

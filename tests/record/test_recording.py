@@ -267,7 +267,7 @@ def fill_up(rig, path, message, **options):
 
 
 def test_a_file_size_limit(rig):
-    fill_up(rig, "a.mcap", "File too large", prefix=("prlimit", "--fsize=40000"))
+    fill_up(rig, "a.mcap", "only 40000 bytes; raise ulimit -f", prefix=("prlimit", "--fsize=40000"))
 
 
 def test_a_full_disk(rig):

@@ -342,6 +342,8 @@ def test_a_failed_action_names_the_cause_and_leaves_no_file(rig):
     assert "is empty" in on_file(rig, "--accept-losses", name="empty.db", code=3).err
     full = rig.run("store", "--db", "store.db", "--repair", prefix=("prlimit", "--fsize=40000"), code=3)
     assert "needs free space" in full.err
+    full = rig.run("store", "--db", "store.db", "--backup", "new.db", prefix=("prlimit", "--fsize=8000"), code=3)
+    assert "raise ulimit -f" in full.err and "--max-size" not in full.err
     equal([*rig.dir.glob("new.db*"), *rig.dir.glob("*draft*")], [])
 
 

@@ -16,6 +16,7 @@
 #include <apus/stream.h>
 #include <apus/user_data.h>
 
+#include "base/shared/refusal.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
@@ -867,7 +868,7 @@ int tap_create(struct apus_participant *participant, const struct tap_options *o
 		return EXIT_DONE;
 	tap_destroy(t);
 	*tap_out = NULL;
-	return complain_failed("cannot watch the domain: no memory or no descriptor is left");
+	return complain_failed("cannot watch the domain: %s", apus_refusal(errno));
 }
 
 void tap_stop(struct tap *t)

@@ -16,6 +16,7 @@
 #include <apus/identity.h>
 #include <apus/log.h>
 
+#include "base/shared/refusal.h"
 #include "toolkit/common/terminal.h"
 #include "toolkit/common/text.h"
 
@@ -199,7 +200,7 @@ int session_catch_signals(struct session *session)
 	*session = (struct session){.signal_fd = catch_signals()};
 	return session->signal_fd >= 0
 		       ? EXIT_DONE
-		       : complain_failed("cannot catch signals: %s", strerror(errno));
+		       : complain_failed("cannot catch signals: %s", apus_refusal(errno));
 }
 
 static int join(struct session *session, const struct apus_config *config)
@@ -255,7 +256,7 @@ int session_open(struct session *session, const struct session_options *options,
 	apus_config_get(config, "shm.directory", session->shm_directory,
 			sizeof(session->shm_directory));
 	if (session->signal_fd < 0)
-		rc = complain_failed("cannot catch signals: %s", strerror(errno));
+		rc = complain_failed("cannot catch signals: %s", apus_refusal(errno));
 	else
 		rc = options->ros ? join_as_node(session, config) : join(session, config);
 	if (config != early_config)
@@ -289,7 +290,7 @@ static bool has_line(const char *text, const char *line)
 /* Prints the lines of one report that have this key and are not in another; true if any. */
 static bool print_others(const char *report, const char *other, const char *key, const char *prefix)
 {
-	char text[SESSION_REPORT_BYTES + 32];
+	static char text[SESSION_REPORT_BYTES + 32];
 	bool any = false;
 
 	for (const char *line = report; *line; line = next_line(line)) {
@@ -308,7 +309,7 @@ static bool print_others(const char *report, const char *other, const char *key,
 /* What has come into the report: warnings, with --verbose all that is of shared memory. */
 static void tell_news(struct session *session, bool tells_ends)
 {
-	char text[SESSION_REPORT_BYTES];
+	static char text[SESSION_REPORT_BYTES];
 
 	if (apus_participant_report(session->participant, text, sizeof(text)) != 0)
 		return;
@@ -337,7 +338,7 @@ static void print_but_news(const char *text)
 
 void session_report(struct session *session, const struct session_options *options)
 {
-	char text[SESSION_REPORT_BYTES];
+	static char text[SESSION_REPORT_BYTES];
 
 	session->verbose = options->verbose;
 	if (apus_participant_report(session->participant, text, sizeof(text)) != 0)

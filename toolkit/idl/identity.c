@@ -55,8 +55,14 @@ static const char *generate(const char *directory, const char *idl, const char *
 		return NULL;
 	status = idl_run_idlc(directory, arguments, &output, &messages);
 	if (status < 0)
-		*why_out = "idlc is missing; install cyclonedds-tools";
-	return status == 0 ? idl_read_file(idl_printf("%s/type.c", directory), NULL) : NULL;
+		*why_out = idl_why_not_run(status);
+	if (status != 0)
+		return NULL;
+	path = idl_printf("%s/type.c", directory);
+	if (idl_is_whole(path))
+		return idl_read_file(path, NULL);
+	*why_out = "idlc has no room for its output";
+	return NULL;
 }
 
 /* The bytes of one array; NULL if it is not there. */

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/shared/refusal.h"
 #include "tools/apus-idlc/msg.h"
 #include "toolkit/idl/locate.h"
 #include "toolkit/idl/names.h"
@@ -64,8 +66,20 @@ static _Noreturn void quit(int code, const char *subject, const char *reason)
 static void *allocated(void *memory)
 {
 	if (!memory)
-		quit(3, "memory", strerror(ENOMEM));
+		quit(3, "memory", apus_refusal(ENOMEM));
 	return memory;
+}
+
+/* Closes a written file. A build system would take a truncated one for up to date. */
+static void finish(FILE *out, const char *path)
+{
+	const char *reason;
+
+	if (!ferror(out) && fclose(out) == 0)
+		return;
+	reason = apus_refusal(errno);
+	unlink(path);
+	quit(3, path, reason);
 }
 
 static char *directory_of(const char *path)
@@ -131,7 +145,7 @@ static void scan_input(struct job *job)
 	char *input = find(".", job->input);
 
 	if (!input)
-		quit(2, job->input, strerror(errno));
+		quit(2, job->input, apus_refusal(errno));
 	add_file(job, input);
 	for (size_t i = 0; i < job->file_count; i++)
 		scan(job, job->files[i]);
@@ -142,7 +156,7 @@ static void write_depfile(const struct job *job)
 	FILE *out = fopen(job->depfile, "we");
 
 	if (!out)
-		quit(3, job->depfile, strerror(errno));
+		quit(3, job->depfile, apus_refusal(errno));
 	put_escaped(out, job->output);
 	fputc(':', out);
 	for (size_t i = 0; i < job->file_count; i++) {
@@ -150,8 +164,7 @@ static void write_depfile(const struct job *job)
 		put_escaped(out, job->files[i]);
 	}
 	fputc('\n', out);
-	if (fclose(out) != 0)
-		quit(3, job->depfile, strerror(errno));
+	finish(out, job->depfile);
 }
 
 static bool is_back_end_flag(const char *word)
@@ -247,7 +260,7 @@ static char *name_of_file(struct job *job)
 	const char *file = basename(allocated(strdup(job->input))), *dot = strrchr(file, '.');
 
 	if (!folder || access(job->input, R_OK) != 0)
-		quit(2, job->input, strerror(errno));
+		quit(2, job->input, apus_refusal(errno));
 	if (strcmp(basename(directory_of(folder)), dot + 1) == 0 &&
 	    strcmp(basename(folder), dot + 1) != 0)
 		folder = directory_of(folder);
@@ -292,7 +305,7 @@ static void write_ros_file(const struct job *job, const struct apus_ros_types *t
 		 job->output ? directory_of(job->output) : job->directory, stem, extension);
 	out = fopen(path, "we");
 	if (!out)
-		quit(3, path, strerror(errno));
+		quit(3, path, apus_refusal(errno));
 	if (job->python)
 		print_ros_python(out, types);
 	else if (strcmp(extension, "hpp") == 0)
@@ -301,8 +314,7 @@ static void write_ros_file(const struct job *job, const struct apus_ros_types *t
 		msg_print_header(out, types);
 	else
 		msg_print_source(out, types, stem);
-	if (ferror(out) || fclose(out) != 0)
-		quit(3, path, strerror(errno));
+	finish(out, path);
 }
 
 /* Moves the output directory down to PKG/msg for the type PKG/msg/NAME. */
@@ -315,7 +327,7 @@ static void enter_package_folders(struct job *job, const char *name)
 			path = NULL;
 		job->directory = allocated(path);
 		if (mkdir(path, 0777) != 0 && errno != EEXIST)
-			quit(3, path, strerror(errno));
+			quit(3, path, apus_refusal(errno));
 	}
 }
 
@@ -354,6 +366,7 @@ int main(int argc, char **argv)
 	const struct ros_kind *kind;
 	int count = 0;
 
+	signal(SIGXFSZ, SIG_IGN); /* a file size limit then fails the write like a full disk */
 	for (int i = 1; i < argc; i++)
 		if (strcmp(argv[i], "-h") == 0 || strcmp(argv[i], "--help") == 0) {
 			fputs(help, stdout);

@@ -3,12 +3,14 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <apus/core.h>
 
+#include "base/shared/refusal.h"
 #include "tools/apus/commands.h"
 #include "toolkit/common/terminal.h"
 #include "toolkit/common/text.h"
@@ -84,6 +86,7 @@ static void occupy_standard_descriptors(void)
 int main(int argc, char **argv)
 {
 	occupy_standard_descriptors();
+	signal(SIGXFSZ, SIG_IGN); /* a file size limit then fails the write like a full disk */
 	if (argc < 2) {
 		help(stderr);
 		return EXIT_USAGE;

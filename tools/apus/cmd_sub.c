@@ -20,6 +20,7 @@
 #include <apus/status.h>
 #include <apus/store.h>
 
+#include "base/shared/refusal.h"
 #include "tools/apus/commands.h"
 #include "toolkit/common/endpoint.h"
 #include <apus/raw.h>
@@ -335,7 +336,7 @@ static int start_waiting(struct subscriber *s)
 	if (s->writer_fd >= 0 &&
 	    apus_graph_watch_create(s->session.participant, on_graph_change, s, &s->watch) == 0)
 		return EXIT_DONE;
-	return complain_failed("cannot watch the domain: no memory or no descriptor is left");
+	return complain_failed("cannot watch the domain: %s", apus_refusal(errno));
 }
 
 static void stop_waiting(struct subscriber *s)

@@ -7,6 +7,7 @@
  * If that leaves the file without a topic type, nothing is written, unless the file declares none and
  * so exists to be included.
  */
+#include "base/shared/refusal.h"
 #include "toolkit/idl/amend.h"
 #include "tools/idlc/clashes.h"
 #include "tools/idlc/command.h"
@@ -16,6 +17,7 @@
 
 #include <ctype.h>
 #include <idl/file.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -80,14 +82,22 @@ static const char *guard_of(const struct idl_unit *unit, const char *header)
 	return guard;
 }
 
+static bool cannot_write(const char *name)
+{
+	fprintf(stderr, "cannot write %s: %s\n", name, apus_refusal(errno));
+	return false;
+}
+
 /* Closes a written file; a failed or half-written one is removed. */
 static bool finish(FILE *file, const char *name, bool good)
 {
-	good = !ferror(file) && good;
-	if (fclose(file) == 0 && good)
-		return true;
-	unlink(name);
-	return false;
+	const bool has_failed = ferror(file);
+
+	if (fclose(file) != 0 || has_failed)
+		good = cannot_write(name);
+	if (!good)
+		unlink(name);
+	return good;
 }
 
 static bool has_topic_type(const struct idl_types *types)
@@ -139,10 +149,8 @@ static bool write_header(struct idl_unit *unit, const char *name, bool is_cpp)
 {
 	FILE *out = fopen(name, "we");
 
-	if (!out) {
-		fprintf(stderr, "cannot write %s\n", name);
-		return false;
-	}
+	if (!out)
+		return cannot_write(name);
 	(is_cpp ? idl_print_cpp : idl_print_header)(out, &unit->types, unit->includes,
 						    guard_of(unit, name));
 	return finish(out, name, true);
@@ -154,10 +162,8 @@ static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *co
 		   *source = output_name(config, wants_python ? "py" : "c");
 	FILE *out = header && source ? fopen(source, "we") : NULL;
 
-	if (!out) {
-		fprintf(stderr, "cannot write %s\n", source ? source : "the output");
-		return false;
-	}
+	if (!out)
+		return cannot_write(source ? source : "the output");
 	if (wants_python)
 		return finish(out, source, idl_print_python(out, &unit->types));
 	idl_print_source(out, &unit->types, base_name(header));
@@ -228,6 +234,7 @@ const idlc_option_t **generator_options(void)
 	};
 	static const idlc_option_t *options[] = {&flags[0], &flags[1], &flags[2], &flags[3], NULL};
 
+	signal(SIGXFSZ, SIG_IGN); /* a file size limit then fails the write like a full disk */
 	idl_require_own_version();
 	idl_take_input(&input);
 	return options;

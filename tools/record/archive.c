@@ -12,6 +12,7 @@
 
 #include <apus/stream.h>
 
+#include "base/shared/refusal.h"
 #include "toolkit/common/guid.h"
 #include "toolkit/bag/db3.h"
 #include "toolkit/bag/profiles.h"
@@ -67,7 +68,7 @@ static bool fail(struct archive *a, int error)
 		complain("%s: the disk is full (%s); recording stops, and the file stays readable",
 			 a->path, strerror(-error));
 	else if (!a->failed)
-		complain("cannot write %s: %s; recording stops", a->path, strerror(-error));
+		complain("cannot write %s: %s; recording stops", a->path, apus_refusal(-error));
 	a->failed = true;
 	return false;
 }

@@ -450,7 +450,6 @@ static int run(const struct command *command, int argc, char **argv)
 		rc = session_open(&r.session, &r.values.session, "apus record");
 	if (rc != EXIT_DONE)
 		return rc < 0 ? EXIT_DONE : rc;
-	signal(SIGXFSZ, SIG_IGN); /* a file size limit then fails the write like a full disk */
 	rc = backlog_init(&r.backlog, buffer_bytes)
 		     ? topics_init(&r.topics, (const char *const *)argv, (size_t)word_count,
 				   &r.values.excluded)

@@ -7,6 +7,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "base/shared/refusal.h"
 #include "toolkit/common/terminal.h"
 
 #define SETTLE_NS INT64_C(300000000)
@@ -89,7 +90,7 @@ int ros_await_writers(struct session *session, const char *topic, int64_t deadli
 	    apus_graph_watch_create(session->participant, on_graph_change, &fd, &watch) == 0)
 		rc = await_first_writer(session, &search, fd, deadline_ns);
 	else
-		rc = complain_failed("cannot watch the domain: no memory or no descriptor is left");
+		rc = complain_failed("cannot watch the domain: %s", apus_refusal(errno));
 	apus_graph_watch_destroy(watch);
 	if (fd >= 0)
 		close(fd);

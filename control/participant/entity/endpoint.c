@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The steps that writers and readers share; see endpoint.h. */
 #include "base/error.h"
+#include "base/shared/refusal.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/endpoint.h"
@@ -125,7 +126,8 @@ int apus_ctl_check_room(const struct apus_participant *p, const char *topic,
 int apus_ctl_explain(const struct apus_participant *p, const char *topic,
 		     const struct apus_qos *qos, bool is_writer, int rc)
 {
-	const char *kind = is_writer ? "writer" : "reader";
+	const char *kind = is_writer ? "writer" : "reader", *limit;
+	const int error = errno;
 	/* The ranges that the histories accept (dataplane/whc/cache.c, dataplane/rhc). */
 	const struct {
 		const char *name;
@@ -151,7 +153,10 @@ int apus_ctl_explain(const struct apus_participant *p, const char *topic,
 		return apus_fail(
 			rc, "%s \"%s\": limits.local_endpoints (%u) reached; raise that setting",
 			kind, topic, p->config.local_endpoints);
-	return apus_fail(rc, "%s \"%s\": %s", kind, topic, apus_strerror(rc));
+	limit = (rc == APUS_ENOMEM && !apus_budget_has_refused(&p->budget)) || rc == APUS_EIO
+			? apus_limit_behind(error)
+			: NULL;
+	return apus_fail(rc, "%s \"%s\": %s", kind, topic, limit ? limit : apus_strerror(rc));
 }
 
 int apus_ctl_make_record(struct apus_participant *p, const struct apus_wire_endpoint_source *source)

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/process_lock.h"
 #include "base/shared/cancel.h"
+#include "base/shared/refusal.h"
 #include "control/participant/shm/internal.h"
 #include "dataplane/worker/replay.h"
 
@@ -379,7 +380,7 @@ int apus_ctl_channel_open(struct apus_participant *p)
 		return 0;
 	}
 	apus_warn("participants of this host are found only through the network: Unix socket: %s",
-		  strerror(errno));
+		  apus_refusal(errno));
 	apus_ctl_channel_close(p);
 	return 0;
 }

@@ -3,6 +3,10 @@
 #include "control/participant/shm/internal.h"
 
 #include "base/log.h"
+#include "base/shared/refusal.h"
+
+#include <fcntl.h>
+#include <unistd.h>
 
 /* A participant that has just left does not answer either. Discovery reports that within this time. */
 #define FAREWELL_NS APUS_NS_PER_SEC
@@ -23,15 +27,42 @@ static struct apus_counter *counter_of(struct apus_ctl_shm_counters *c, int why)
 	}
 }
 
+static bool lacks_descriptors(const struct apus_participant *p)
+{
+	const int fd = fcntl(p->shm->epoll, F_DUPFD_CLOEXEC, 0);
+
+	if (fd >= 0)
+		close(fd);
+	return fd < 0 || apus_ctl_shm_is_short_of_descriptors(p, fd);
+}
+
+int apus_ctl_shm_true_reason(const struct apus_participant *p, int why)
+{
+	return why == APUS_SHM_UNREACHABLE && lacks_descriptors(p) ? APUS_SHM_MEMORY : why;
+}
+
+/* The refusal may have been the peer's, or an earlier one, so errno does not tell. */
+static const char *own_limit(const struct apus_participant *p, char text[APUS_REFUSAL_BYTES])
+{
+	if (lacks_descriptors(p))
+		return apus_describe_limit(EMFILE, text);
+	if (apus_budget_has_refused(&p->budget))
+		return NULL;
+	return apus_describe_limit(EFBIG, text) ? text : apus_describe_memory_limit(text);
+}
+
 static void warn(const struct apus_participant *p, const struct apus_ctl_match *match, int why)
 {
+	char text[APUS_REFUSAL_BYTES];
+	const char *limit = why == APUS_SHM_MEMORY ? own_limit(p, text) : NULL;
+
 	apus_warn(
 		"not through shared memory: %s (first on topic \"%s\"); using the network. Fix: %s",
 		apus_shm_reason_text(why),
 		match ? apus_ctl_graph_topic(p->graph,
 					     apus_ctl_graph_endpoint_at(p->graph, match->writer))
 		      : "?",
-		apus_ctl_shm_remedy(why));
+		limit ? limit : apus_ctl_shm_remedy(why));
 }
 
 /* Discovery works through the host channel, which carries no samples. */

@@ -402,6 +402,8 @@ void apus_ctl_shm_on_detach(struct apus_participant *p, struct apus_ctl_shm_peer
 /** `match` may be NULL. `why` is an enum apus_shm_reason. */
 void apus_ctl_shm_count_fallback(struct apus_participant *p, const struct apus_ctl_match *match,
 				 int why);
+/** Corrects a reason: a process without descriptors cannot reach its peers either. */
+int apus_ctl_shm_true_reason(const struct apus_participant *p, int why);
 /** Returns when to call again. */
 struct apus_mono apus_ctl_shm_warn_if_due(struct apus_participant *p, struct apus_mono now);
 

@@ -15,6 +15,7 @@
 
 #include "base/fresh.h"
 #include "base/log.h"
+#include "base/shared/refusal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -837,13 +838,16 @@ static int open_shm(struct apus_participant *p, char *why, size_t why_bytes)
 				   : apus_shm_listen(s->directory, s->name);
 	if (s->listener < 0) {
 		snprintf(why, why_bytes, "shm: cannot listen in %s: %s", s->directory,
-			 apus_strerror(s->listener));
+			 s->listener == APUS_EIO ? apus_refusal(errno)
+						 : apus_strerror(s->listener));
 		return s->listener;
 	}
 	s->self = apus_shm_self();
 	s->epoll = epoll_create1(EPOLL_CLOEXEC);
+	if (s->epoll < 0)
+		return APUS_EIO;
 	keep_spare(s);
-	rc = s->epoll < 0 ? APUS_EIO : watch(s, s->listener);
+	rc = watch(s, s->listener);
 	return rc ? rc : watch(s, p->netwatch_fd);
 }
 
@@ -857,9 +861,10 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 	rc = open_shm(p, cause, sizeof(p->shm_status->refusal));
 	if (rc == 0)
 		return 0;
-	apus_ctl_domain_shm_close(p);
 	if (!cause[0])
-		snprintf(cause, sizeof(p->shm_status->refusal), "%s", apus_strerror(rc));
+		snprintf(cause, sizeof(p->shm_status->refusal), "%s",
+			 rc == APUS_EIO ? apus_refusal(errno) : apus_strerror(rc));
+	apus_ctl_domain_shm_close(p);
 	apus_warn("shared memory is unavailable, so samples use the network: %s", cause);
 	return 0;
 }

@@ -123,6 +123,7 @@ static enum apus_ctl_route keep_network(struct apus_participant *p,
 static enum apus_ctl_route to_network(struct apus_participant *p,
 				      const struct apus_ctl_match *match, int why)
 {
+	why = apus_ctl_shm_true_reason(p, why);
 	apus_ctl_shm_count_fallback(p, match, why);
 	return keep_network(p, match, why);
 }
@@ -156,6 +157,7 @@ static void give_up(struct apus_participant *p, struct apus_ctl_shm_route *r, in
 
 	if (!apus_ctl_shm_is_there(r->peer))
 		why = apus_ctl_shm_is_mute(p->shm, r->peer) ? APUS_SHM_UNREACHABLE : APUS_SHM_GONE;
+	why = apus_ctl_shm_true_reason(p, why);
 	if (r->match_id) /* else it is counted when the match is known, and NONE comes */
 		apus_ctl_shm_count_fallback(p, match, why);
 	if (match && match->id == r->match_id) {

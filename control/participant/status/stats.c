@@ -11,6 +11,7 @@
  */
 #include "base/shared/cancel.h"
 #include "base/error.h"
+#include "base/shared/refusal.h"
 #include "control/participant/status/status.h"
 #include "control/participant/status/stats_socket.h"
 
@@ -295,7 +296,7 @@ static int complete(const struct apus_ctl_stats_keeper *k, const char *draft,
 	error = fill(k->fd, head);
 	if (error != 0) {
 		snprintf(why, why_bytes, "stats.file: no room for the %zu bytes of \"%s\": %s",
-			 file_bytes(head->row_max), k->path, strerror(error));
+			 file_bytes(head->row_max), k->path, apus_refusal(error));
 		return APUS_EIO;
 	}
 	return rename(draft, k->path) == 0 ? 0 : refuse(APUS_EIO, k->path, why, why_bytes);

@@ -12,6 +12,7 @@
 #include "base/list.h"
 #include "base/shared/cancel.h"
 #include "base/error.h"
+#include "base/shared/refusal.h"
 #include "control/participant/durability/durability.h"
 #include "dataplane/api/observe.h"
 #include "dataplane/worker/plain.h"
@@ -590,8 +591,7 @@ int apus_waitset_create(struct apus_waitset **waitset_out)
 	fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (fd < 0) {
 		free(ws);
-		return apus_fail(APUS_EIO,
-				 "no file descriptor is left for the waitset; see ulimit -n");
+		return apus_fail(APUS_EIO, "cannot create a waitset: %s", apus_refusal(errno));
 	}
 	apus_dp_target_init(&ws->target, fd);
 	ws->fork_count = apus_dp_fork_count;

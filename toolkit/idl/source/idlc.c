@@ -2,6 +2,7 @@
 /* Temporary files and the child process; see idlc.h. */
 #include "toolkit/idl/source/idlc.h"
 
+#include "base/shared/refusal.h"
 #include "toolkit/idl/names.h"
 
 #include <dirent.h>
@@ -25,7 +26,7 @@ const char *idl_scratch_create(void)
 
 	if (!directory)
 		fprintf(stderr, "cannot create a directory in %s: %s; set TMPDIR\n", parent,
-			strerror(errno));
+			apus_refusal(errno));
 	return directory;
 }
 
@@ -79,16 +80,32 @@ char *idl_read_file(const char *path, size_t *bytes_out)
 	return text;
 }
 
-bool idl_write_file(const char *path, const char *text)
+static bool put(const char *path, const char *mode, const char *text)
 {
-	FILE *file = fopen(path, "we");
+	FILE *file = fopen(path, mode);
 	bool good = file && fputs(text, file) >= 0;
 
 	if (file && fclose(file) != 0)
 		good = false;
 	if (!good)
-		fprintf(stderr, "cannot write %s: %s\n", path, strerror(errno));
+		fprintf(stderr, "cannot write %s: %s\n", path, apus_refusal(errno));
 	return good;
+}
+
+bool idl_write_file(const char *path, const char *text)
+{
+	return put(path, "we", text);
+}
+
+bool idl_is_whole(const char *path)
+{
+	return put(path, "ae", "\n");
+}
+
+const char *idl_why_not_run(int status)
+{
+	return status == -ENOENT ? "idlc is missing; install cyclonedds-tools"
+				 : idl_printf("cannot run idlc: %s", apus_thread_refusal(-status));
 }
 
 int idl_run_idlc(const char *directory, const char *const *arguments, char **output_out,
@@ -108,10 +125,10 @@ int idl_run_idlc(const char *directory, const char *const *arguments, char **out
 	rc = posix_spawnp(&pid, program, &actions, NULL, (char *const *)arguments, environ);
 	posix_spawn_file_actions_destroy(&actions);
 	if (rc != 0)
-		return -1;
+		return -rc;
 	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
 		;
 	*output_out = idl_read_file(output, NULL);
 	*messages_out = idl_read_file(messages, NULL);
-	return status;
+	return idl_is_whole(output) ? status : EXIT_FAILURE << 8;
 }

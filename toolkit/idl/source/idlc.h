@@ -19,13 +19,19 @@ char *idl_read_file(const char *path, size_t *bytes_out);
 /** Creates a file with this text. Returns false after a message on standard error. */
 bool idl_write_file(const char *path, const char *text);
 
+/** idlc ignores errors when it writes a file. Returns false after a message if that has no room for more. */
+bool idl_is_whole(const char *path);
+
 /**
  * Runs the idlc that Apus was built with or, where that is missing, the first on the PATH.
  * `arguments` starts with the program's name and ends with NULL. Its output goes to files in
  * `directory`, and is returned; NULL where it is too long.
- * Returns its wait status, or -1 if there is no idlc.
+ * Returns its wait status, or a negative errno value if it cannot be run.
  */
 int idl_run_idlc(const char *directory, const char *const *arguments, char **output_out,
 		 char **messages_out);
+
+/** The cause and the remedy for such a negative result. */
+const char *idl_why_not_run(int status);
 
 #endif

@@ -287,7 +287,7 @@ static const char *const *arguments_of(const struct stage *s)
 }
 
 /* Without idlc, a file that has no directives still works. */
-static char *without_idlc(const struct stage *s)
+static char *without_idlc(const struct stage *s, int status)
 {
 	char *text = idl_read_file(s->first->copy_path, NULL);
 
@@ -295,7 +295,8 @@ static char *without_idlc(const struct stage *s)
 		text += strcspn(text, "\n");
 	if (text && !strchr(text, '#'))
 		return text;
-	fprintf(stderr, "%s: its directives need idlc; install cyclonedds-tools\n", s->first->path);
+	fprintf(stderr, "%s: its directives need idlc: %s\n", s->first->path,
+		idl_why_not_run(status));
 	return NULL;
 }
 
@@ -309,7 +310,7 @@ static char *expand(struct stage *s)
 			return NULL;
 	status = idl_run_idlc(s->directory, arguments_of(s), &output, &messages);
 	if (status < 0)
-		return without_idlc(s);
+		return without_idlc(s, status);
 	if (print_messages(s, messages) || status != 0)
 		return NULL;
 	if (!output)
