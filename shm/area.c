@@ -189,14 +189,20 @@ int apus_shm_area_open(struct apus_shm_area *area, int fd, uint64_t file_offset,
 	return 0;
 }
 
+bool apus_shm_area_has_room(const struct apus_shm_area *area, size_t bytes)
+{
+	return bytes && bytes % apus_page_bytes() == 0 &&
+	       bytes <= area->max_bytes - area->mapped_bytes &&
+	       area->extent_count < APUS_SHM_EXTENTS_MAX;
+}
+
 uint8_t *apus_shm_area_grow(struct apus_shm_area *area, size_t bytes)
 {
 	const size_t page = apus_page_bytes();
 	struct apus_shm_extent *extents;
 	uint8_t *base;
 
-	if (bytes == 0 || bytes % page || bytes > area->max_bytes - area->mapped_bytes ||
-	    area->extent_count == APUS_SHM_EXTENTS_MAX ||
+	if (!apus_shm_area_has_room(area, bytes) ||
 	    (area->file &&
 	     apus_shm_commit(area->file->fd, area->file_offset + area->mapped_bytes, bytes) != 0))
 		return NULL;

@@ -66,8 +66,9 @@ bool apus_shm_area_may_shrink(const struct apus_shm_area *area);
 int apus_shm_area_open(struct apus_shm_area *area, int fd, uint64_t file_offset,
 		       uint64_t max_bytes);
 
-/** Maps the next `bytes`, a multiple of the page size. Returns NULL, and changes nothing, if the
- *  area or the system has no room. */
+/** True if `bytes` is a multiple of the page size by which the area can still grow. */
+bool apus_shm_area_has_room(const struct apus_shm_area *area, size_t bytes);
+/** Maps the next `bytes`. Returns NULL, and changes nothing, if the area or the system has no room. */
 uint8_t *apus_shm_area_grow(struct apus_shm_area *area, size_t bytes);
 /** The same, for memory that mlockall() need not touch (sparse.h). */
 uint8_t *apus_shm_area_grow_sparse(struct apus_shm_area *area, size_t bytes);

@@ -64,8 +64,12 @@ static APUS_ALWAYS_INLINE const uint8_t *find_buffer(struct apus_dp_shm_in *end,
 		return end->pool + offset;
 	if (!area)
 		return NULL;
-	if (offset >= area->mapped_bytes && grown_bytes > offset)
-		(void)apus_shm_area_grow_sparse(area, grown_bytes - area->mapped_bytes);
+	if (offset >= area->mapped_bytes && grown_bytes > offset) {
+		const uint64_t more_bytes = grown_bytes - area->mapped_bytes;
+
+		end->lacks_mapping = apus_shm_area_has_room(area, more_bytes) &&
+				     !apus_shm_area_grow_sparse(area, more_bytes);
+	}
 	return apus_shm_area_find(area, offset, bytes);
 }
 

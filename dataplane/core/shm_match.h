@@ -155,6 +155,7 @@ struct apus_dp_shm_in {
 	bool is_unsure;      /* the writer may have missed that the seat is armed */
 	bool is_left;        /* the worker has left its records to the application's takes */
 	bool has_hole;       /* before the next sample */
+	bool lacks_mapping;  /* the system has just refused to map more of the writer's pool */
 	bool ended;          /* the match has; under the worker lock */
 	struct apus_dp_slip slip;
 	uint32_t quota, ticket_max;
@@ -207,7 +208,7 @@ static inline bool apus_dp_shm_in_pushes_back(const struct apus_dp_shm_in *end)
 }
 
 /** The payload that the two words of a cell name, which it begins to fetch. Maps what the pool has grown
- *  by, and sets lend_max for samples of this size. Returns NULL for nonsense, or if mapping fails. */
+ *  by, and sets lend_max for samples of this size. Returns NULL for nonsense, or sets lacks_mapping. */
 const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, uint64_t offset,
 				      uint64_t grown_bytes, uint32_t payload_bytes);
 

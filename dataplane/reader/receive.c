@@ -22,6 +22,8 @@ void apus_dp_reception_catch_up(struct apus_dp_reader *r, struct apus_mono now)
 	apus_dp_reader_schedule_sweep(r, now);
 }
 
+#define MEMORY_RETRY_NS (100 * APUS_NS_PER_MS)
+
 /* ---- samples that are not accepted ---------------------------------------------------------- */
 
 static enum apus_dp_admit_result count(struct apus_dp_reader *r, enum apus_dp_admit_result result)
@@ -65,6 +67,10 @@ enum apus_dp_admit_result apus_dp_reader_lack_slot(struct apus_dp_reader_state *
 
 	apus_dp_inbox_refuse(&s->reader->inbox, &a, APUS_DP_REFUSED_SLOTS, &out);
 	apus_dp_reader_note_trouble(s, seq, APUS_DP_REFUSED, out.refusal, APUS_INSTANCE_NONE);
+	/* Memory may become free without a take, and no writer of this host repeats the sample. */
+	if (s->reliable && (s->local || s->shm))
+		apus_dp_wheel_arm_by(&s->reader->worker->wheel, &s->reader->sweep_timer,
+				     apus_mono_add(apus_mono_now(), MEMORY_RETRY_NS));
 	return count(s->reader, APUS_DP_REFUSED);
 }
 

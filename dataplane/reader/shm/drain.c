@@ -177,7 +177,7 @@ static void describe(const struct apus_dp_reader_state *s, uint32_t flags,
 /* Borrows the payload of a record or moves it out of its writer's reach, and admits the change. Returns false if the
  * reader has refused it. Sets *is_borrowed_out if the payload has stayed. */
 static bool admit(struct apus_dp_reader_state *s, uint32_t flags, struct apus_dp_lone_run *lone,
-		  struct apus_dp_reception *reception, bool *is_borrowed_out)
+		  bool is_unmapped, struct apus_dp_reception *reception, bool *is_borrowed_out)
 {
 	struct apus_dp_reader *r = s->reader;
 	struct apus_wire_sample *sample = &lone->sample;
@@ -195,6 +195,11 @@ static bool admit(struct apus_dp_reader_state *s, uint32_t flags, struct apus_dp
 		sample->payload = NULL;
 		lone->run.has_data = false;
 		return !apus_dp_reader_receive(s, &lone->run, reception).has_refused;
+	}
+	if (APUS_UNLIKELY(is_unmapped)) {
+		apus_dp_reader_warn_unmapped(r);
+		apus_dp_reader_lack_slot(s, sample->seq, s->refused == sample->seq);
+		return false;
 	}
 	lone->slot = flags & APUS_DP_SHM_IN_SLOT && lone->run.has_data
 			     ? apus_dp_slot_borrow(s, flags >> APUS_DP_SHM_TICKET_SHIFT,
@@ -222,7 +227,7 @@ static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s, uint64_
 	uint64_t cell[APUS_SHM_CELL_WORDS_MAX];
 	struct apus_dp_lone_run lone;
 	struct apus_dp_marks marks;
-	bool is_in_slot, is_pinned, is_borrowed = false;
+	bool is_in_slot, is_pinned, is_unmapped, is_borrowed = false;
 	uint32_t flags, ticket;
 
 	if (!copy_record(s, cell))
@@ -244,11 +249,14 @@ static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s, uint64_
 		return true;
 	}
 	describe(s, flags, &lone, &marks);
-	end->log.broken = lone.sample.seq <= end->last || !(lone.sample.payload || lone.run.marks);
+	is_unmapped = end->lacks_mapping;
+	end->lacks_mapping = false;
+	end->log.broken = lone.sample.seq <= end->last ||
+			  !(lone.sample.payload || lone.run.marks || is_unmapped);
 	if (end->log.broken ||
 	    (is_in_slot && s->reliable && apus_dp_lent_may_wait(s, lone.sample.payload_bytes)))
 		return false;
-	if (!admit(s, flags, &lone, reception, &is_borrowed) && s->reliable) {
+	if (!admit(s, flags, &lone, is_unmapped, reception, &is_borrowed) && s->reliable) {
 		stall(s);
 		return false;
 	}

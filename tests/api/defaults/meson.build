@@ -8,3 +8,5 @@ foreach name : ['budget', 'bursts', 'channel', 'endings', 'growth', 'host', 'out
 endforeach
 test('api-defaults-pages', executable('test_pages', 'test_pages.c', dependencies: [apus_internal_dep, cmocka],
   link_args: ['-Wl,--wrap=memfd_create', '-Wl,--wrap=madvise']), env: as_user, suite: 'unit', timeout: 240)
+test('api-defaults-refusals', executable('test_refusals', 'test_refusals.c', dependencies: [apus_internal_dep, cmocka],
+  link_args: ['-Wl,--wrap=mremap']), env: as_user, suite: 'unit', timeout: 240)
