@@ -241,6 +241,22 @@ static bool awaits_index(const struct apus_participant *p, int rc, int attempt, 
 	return true;
 }
 
+/* With the automatic index, such sockets show as an index of which only the user port is taken. That may
+ * also be another program's for good, so the wait is long only if a participant is known to have died. */
+static bool awaits_lower_index(const struct apus_participant *p, int attempt,
+			       struct apus_dp_port_claim *claim)
+{
+	const int attempts = p->predecessors.dead.count                        ? INDEX_ATTEMPTS
+			     : p->config.transport == APUS_CTL_TRANSPORT_URING ? INDEX_ATTEMPTS / 20
+									       : 0;
+
+	if (p->net->port || !claim->has_skipped_half || attempt >= attempts)
+		return false;
+	apus_dp_port_claim_release(claim);
+	usleep(INDEX_PAUSE_US);
+	return true;
+}
+
 /* The control worker has the metatraffic port, worker 0 the user port, the others any. */
 static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 {
@@ -248,7 +264,7 @@ static int open_workers(struct apus_participant *p, char *why, size_t why_bytes)
 	struct apus_dp_queue_config q;
 	int rc = claim_ports(p, why, why_bytes, &claim);
 
-	for (int i = 0; awaits_index(p, rc, i, why); i++)
+	for (int i = 0; rc ? awaits_index(p, rc, i, why) : awaits_lower_index(p, i, &claim); i++)
 		rc = claim_ports(p, why, why_bytes, &claim);
 	if (rc != 0)
 		return rc;

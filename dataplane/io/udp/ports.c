@@ -57,6 +57,7 @@ int apus_dp_port_bind_pair(uint16_t family, bool loopback_only, struct apus_dp_p
 	if (claim->user_fd >= 0)
 		return 0;
 	close(claim->meta_fd);
+	claim->has_skipped_half = true;
 	return claim->user_fd;
 }
 

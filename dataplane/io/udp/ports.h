@@ -48,8 +48,9 @@ int apus_dp_ports_get(uint32_t domain_id, uint32_t participant_idx,
 struct apus_dp_port_claim {
 	uint32_t participant_idx;
 	struct apus_dp_ports ports;
-	int meta_fd; /* bound to ports.meta_unicast; -1 once given to a queue */
-	int user_fd; /* bound to ports.user_unicast; -1 once given to a queue */
+	int meta_fd;           /* bound to ports.meta_unicast; -1 once given to a queue */
+	int user_fd;           /* bound to ports.user_unicast; -1 once given to a queue */
+	bool has_skipped_half; /* of a lower index, only the user port was taken */
 };
 
 /**

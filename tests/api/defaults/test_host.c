@@ -5,12 +5,14 @@
  */
 #include "tests/api/defaults/support.h"
 
+#include "control/participant/net/net.h"
+
 #include <signal.h>
 #include <sys/wait.h>
 
-static struct apus_participant *at_index(const char *transport)
+static struct apus_participant *at_index(const char *transport, const char *index)
 {
-	const char *settings[] = {"domain",     "172", "participant.index", "5",
+	const char *settings[] = {"domain",     "172", "participant.index", index,
 				  "interfaces", "lo",  "transport",         transport};
 	struct apus_config *c = apus_config_create();
 	struct apus_participant *p = NULL;
@@ -25,7 +27,7 @@ static struct apus_participant *at_index(const char *transport)
 /* Writes 'y' if the daemon has got the ports, and '-' if the host lacks the transport. */
 static void daemonise(const char *transport, int fd)
 {
-	struct apus_participant *p = at_index(transport);
+	struct apus_participant *p = at_index(transport, "5");
 	const pid_t parent = getpid();
 
 	if (!p)
@@ -35,7 +37,7 @@ static void daemonise(const char *transport, int fd)
 	if (fork() != 0)
 		_exit(0);
 	AWAIT(getppid() != parent);
-	p = at_index(transport);
+	p = at_index(transport, "5");
 	apus_participant_destroy(p);
 	_exit(write(fd, p ? "y" : "n", 1) != 1);
 }
@@ -58,7 +60,7 @@ static void a_daemon_takes_the_ports_of_its_parent(void **state)
 }
 
 /* The kernel closes the sockets of an io_uring only after wait() has returned. */
-static void a_restart_gets_its_ports_back(void **state)
+static void restart(const char *transport, const char *index, uint32_t expected_idx)
 {
 	for (int i = 0; i < 10; i++) {
 		const pid_t child = fork();
@@ -66,7 +68,7 @@ static void a_restart_gets_its_ports_back(void **state)
 		int status;
 
 		if (child == 0) {
-			p = at_index("io_uring");
+			p = at_index("io_uring", index);
 			if (!p)
 				_exit(1);
 			(void)apus_reader_wait(reader_on(p, 0), 20 * MSEC);
@@ -75,10 +77,17 @@ static void a_restart_gets_its_ports_back(void **state)
 		assert_int_equal(waitpid(child, &status, 0), child);
 		if (WIFEXITED(status))
 			skip();
-		p = at_index(*state);
+		p = at_index(transport, index);
 		assert_non_null(p);
+		assert_int_equal(p->net->participant_idx, expected_idx);
 		apus_participant_destroy(p);
 	}
+}
+
+static void a_restart_gets_its_ports_back(void **state)
+{
+	restart(*state, "5", 5);
+	restart(*state, "auto", 0);
 }
 
 static int write_late(void)
