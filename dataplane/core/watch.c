@@ -20,6 +20,7 @@ static void append(struct apus_dp_target *t, struct apus_dp_watch *w)
 		return;
 	w->ready = true;
 	w->ready_next = NULL;
+	w->ready_prev = t->ready_last;
 	if (t->ready_last)
 		t->ready_last->ready_next = w;
 	else
@@ -39,6 +40,7 @@ bool apus_dp_target_collect(struct apus_dp_target *target)
 		struct apus_dp_watch *next = w->pending_next;
 
 		w->pending_next = oldest;
+		w->pending_prev = NULL;
 		oldest = w;
 		w = next;
 	}
@@ -73,36 +75,36 @@ void apus_dp_target_keep(struct apus_dp_target *target, struct apus_dp_watch *wa
 }
 
 /* The other watches stay on the stack, where the target's owner looks to see if it has work. Firing
- * changes only the top of the stack, so the links below the top are the owner's to change. */
+ * changes only the top of the stack, so the links below the top are the owner's to change. The
+ * watches with a backward link are the bottom of the stack, so each gets that link once. */
 static void remove_pending(struct apus_dp_target *target, struct apus_dp_watch *watch)
 {
-	struct apus_dp_watch *above = watch;
+	struct apus_dp_watch *top = watch;
 
 	/* seq_cst, pairs with the exchange in fire(); this watch can no longer fire. */
 	if (!atomic_exchange(&watch->queued, false))
 		return;
 	/* seq_cst, pairs with F1; a failure yields the top of the stack. */
-	if (atomic_compare_exchange_strong(&target->pending, &above, watch->pending_next))
-		return;
-	while (above->pending_next != watch)
-		above = above->pending_next;
-	above->pending_next = watch->pending_next;
+	if (!atomic_compare_exchange_strong(&target->pending, &top, watch->pending_next)) {
+		for (struct apus_dp_watch *w = top;
+		     w->pending_next && !w->pending_next->pending_prev; w = w->pending_next)
+			w->pending_next->pending_prev = w;
+		watch->pending_prev->pending_next = watch->pending_next;
+	}
+	if (watch->pending_next)
+		watch->pending_next->pending_prev = watch->pending_prev;
+	watch->pending_prev = NULL;
 }
 
 void apus_dp_target_forget(struct apus_dp_target *target, struct apus_dp_watch *watch)
 {
-	struct apus_dp_watch **link = &target->ready_first, *before = NULL;
+	struct apus_dp_watch *before = watch == target->ready_first ? NULL : watch->ready_prev;
 
 	remove_pending(target, watch);
 	if (!watch->ready)
 		return;
-	while (*link != watch) {
-		before = *link;
-		link = &before->ready_next;
-	}
-	*link = watch->ready_next;
-	if (target->ready_last == watch)
-		target->ready_last = before;
+	*(before ? &before->ready_next : &target->ready_first) = watch->ready_next;
+	*(watch->ready_next ? &watch->ready_next->ready_prev : &target->ready_last) = before;
 	watch->ready = false;
 }
 

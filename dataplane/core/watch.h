@@ -40,15 +40,17 @@ struct apus_dp_target;
 /** One watch. Zero-initialise, set target and mask. */
 struct apus_dp_watch {
 	struct apus_dp_target *target;
-	uint32_t mask;                      /* enum apus_status_kind; changes under lock and turn */
+	uint32_t mask;       /* enum apus_status_kind; changes under lock and turn */
+	_Atomic bool queued; /* in the pending stack, or about to be */
+	bool ready;          /* collected; the target's */
+	bool sees_logs;      /* constant: its target asks apus_dp_reader_has_sample_in_log() too */
 	struct apus_dp_watch *next, **link; /* of the endpoint's list, while mask is not 0 */
 	void *owner;                        /* the target's business */
-	_Atomic bool queued;                /* in the pending stack, or about to be */
 	struct apus_dp_watch *pending_next;
-	struct apus_dp_watch *ready_next; /* collected; the target's */
-	bool ready;
-	bool sees_logs; /* constant: its target asks apus_dp_reader_has_sample_in_log() too */
-	uint32_t key;   /* constant; 0: none */
+	struct apus_dp_watch *pending_prev; /* the target's; NULL until a removal needs it */
+	struct apus_dp_watch *ready_next;
+	struct apus_dp_watch *ready_prev; /* not valid in the first of the list */
+	uint32_t key;                     /* constant; 0: none */
 };
 
 /** The watches of one endpoint. Zero-initialise. */
@@ -79,7 +81,7 @@ bool apus_dp_target_collect(struct apus_dp_target *target);
 struct apus_dp_watch *apus_dp_target_next(struct apus_dp_target *target);
 /** Puts one back at the end of the ready list. */
 void apus_dp_target_keep(struct apus_dp_target *target, struct apus_dp_watch *watch);
-/** Forgets a watch that can no longer fire. */
+/** Forgets a watch that can no longer fire. Amortised O(1). */
 void apus_dp_target_forget(struct apus_dp_target *target, struct apus_dp_watch *watch);
 /** L1, L2: before a last collect() and a sleep. */
 void apus_dp_target_lower(struct apus_dp_target *target);

@@ -5,6 +5,7 @@ foreach name : [
   'slip',
   'deadlines',
   'status',
+  'watch',
 ]
   test('dataplane-core-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
