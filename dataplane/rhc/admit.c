@@ -105,6 +105,7 @@ static bool takes_ownership(struct apus_dp_inbox *inbox, struct apus_dp_instance
 	if (inbox->options.last_value && i->owner != slot && i->owner != NONE)
 		apus_dp_last_value_yield(inbox, i, now);
 	i->owner = slot;
+	apus_dp_instances_mark(&inbox->history.instances, i, slot);
 	return true;
 }
 
@@ -354,10 +355,10 @@ static void writer_gone(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_
 			bool disposes)
 {
 	apus_dp_late_run(inbox, now);
-	apus_dp_inbox_post(inbox,
-			   (struct apus_dp_event){APUS_DP_EVENT_DEPARTURE, slot,
-						  inbox->peers.peers[slot].guid, now,
-						  inbox->peers.peers[slot].is_stored, disposes});
+	apus_dp_inbox_depart(inbox,
+			     (struct apus_dp_event){APUS_DP_EVENT_DEPARTURE, slot,
+						    inbox->peers.peers[slot].guid, now,
+						    inbox->peers.peers[slot].is_stored, disposes});
 }
 
 void apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct apus_mono now)

@@ -114,6 +114,7 @@ uint32_t apus_dp_history_withhold(struct apus_dp_history *h, struct apus_dp_inst
 	h->entries[idx].valid_data = record->slot_ref != NONE;
 	h->entries[idx].place = APUS_DP_ENTRY_WITHHELD;
 	i->pins++;
+	apus_dp_instances_mark(&h->instances, i, record->match_slot);
 	apus_dp_instances_settle(&h->instances, i);
 	return idx;
 }

@@ -92,17 +92,25 @@ struct apus_dp_instance *apus_dp_instances_get(const struct apus_dp_instances *t
 
 /* ---- layout and growth ---------------------------------------------------------------------- */
 
+static uint32_t footprint_words(uint32_t instance_count)
+{
+	return (instance_count + APUS_DP_FOOTPRINT_WORD - 1) / APUS_DP_FOOTPRINT_WORD;
+}
+
 /* This function and the next take their memory from `arena`, or with NULL from the budget. */
 bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t capacity, uint32_t slots,
 				 struct apus_shm_arena *arena)
 {
 	const uint32_t words = slots > APUS_DP_NEAR_WRITERS ? (slots + 63) / 64 : 0;
-	const struct apus_dp_array array = {&t->more_writers, capacity, words * sizeof(uint64_t),
-					    t->more_words ? t->keys.used : 0,
-					    t->more_words * sizeof(uint64_t)};
+	const struct apus_dp_array arrays[] = {
+		{&t->footprints, footprint_words(capacity), slots * sizeof(uint64_t),
+		 footprint_words(t->keys.used), t->options.match_count_max * sizeof(uint64_t)},
+		{&t->more_writers, capacity, words * sizeof(uint64_t),
+		 t->more_words ? t->keys.used : 0, t->more_words * sizeof(uint64_t)},
+	};
 
-	if (words && apus_dp_block_resize(&t->writer_block, &array, 1, arena,
-					  arena ? NULL : t->options.budget) != 0)
+	if (apus_dp_block_resize(&t->writer_block, arrays, words ? 2 : 1, arena,
+				 arena ? NULL : t->options.budget) != 0)
 		return false;
 	t->more_words = words;
 	t->options.match_count_max = slots;
@@ -292,6 +300,7 @@ bool apus_dp_instances_register(struct apus_dp_instances *t, struct apus_dp_inst
 		apus_dp_instance_cold(t, i)->far_writers++;
 	}
 	i->writers |= UINT32_C(1) << apus_seq_min(slot, APUS_DP_NEAR_WRITERS);
+	apus_dp_instances_mark(t, i, slot);
 	return true;
 }
 

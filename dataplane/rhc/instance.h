@@ -24,6 +24,10 @@
 /** So many match slots have a bit in `writers`. The next bit stands for all others. */
 #define APUS_DP_NEAR_WRITERS 31
 
+/** Instances for each bit, and for each word, of a writer's footprint. */
+#define APUS_DP_FOOTPRINT_BIT  8
+#define APUS_DP_FOOTPRINT_WORD (64 * APUS_DP_FOOTPRINT_BIT)
+
 /** The lists of instances, each oldest first. APUS_DP_PURGE is one list for each of two states. */
 enum apus_dp_list { APUS_DP_IDLE, APUS_DP_LATE, APUS_DP_PURGE, APUS_DP_LISTS };
 
@@ -122,6 +126,7 @@ struct apus_dp_instances {
 	uint32_t *hashes;                /* of those items; 0: free */
 	uint64_t *more_writers; /* a bit for each match slot, in more_words for each instance */
 	uint64_t *occupied;     /* bit for each instance that has entries; state_index.c keeps it */
+	uint64_t *footprints;   /* see apus_dp_instances_footprint() */
 	uint32_t more_words, form_count;
 	struct apus_dp_instance_list {
 		uint32_t first, last, count; /* the ends are valid unless count is 0 */
@@ -147,6 +152,28 @@ bool apus_dp_instances_add_slots(struct apus_dp_instances *t, uint32_t capacity,
 static inline uint32_t apus_dp_instance_idx(const struct apus_dp_instance *i)
 {
 	return (uint32_t)i->handle - 1;
+}
+
+/**
+ * A writer's *footprint* is a bitmap that covers at least the instances that its departure can change: those
+ * that it has registered or owns, or for which it has a withheld entry. Returns the word for one instance.
+ */
+static inline uint64_t *apus_dp_instances_footprint(const struct apus_dp_instances *t,
+						    uint32_t slot, uint32_t idx)
+{
+	return &t->footprints[(size_t)(idx / APUS_DP_FOOTPRINT_WORD) * t->options.match_count_max +
+			      slot];
+}
+
+/** Adds an instance to the footprint of a match slot, if the table has that slot. */
+static inline void apus_dp_instances_mark(struct apus_dp_instances *t,
+					  const struct apus_dp_instance *i, uint32_t slot)
+{
+	const uint32_t idx = apus_dp_instance_idx(i);
+
+	if (slot < t->options.match_count_max)
+		*apus_dp_instances_footprint(t, slot, idx) |= UINT64_C(1)
+							      << idx / APUS_DP_FOOTPRINT_BIT % 64;
 }
 
 /** The cold part of an instance, which its first use initialises. */

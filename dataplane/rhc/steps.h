@@ -16,6 +16,8 @@ bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance 
 bool apus_dp_inbox_release(struct apus_dp_inbox *inbox, uint32_t idx, struct apus_mono at);
 /** sweep.c: true if the filter has changed and rejects an entry, which the caller then removes. */
 bool apus_dp_inbox_prunes(struct apus_dp_inbox *inbox, uint32_t idx);
+/** sweep.c: applies a departure at once if its writer has few instances, and else posts it. */
+void apus_dp_inbox_depart(struct apus_dp_inbox *inbox, struct apus_dp_event event);
 
 /* ---- late.c --------------------------------------------------------------------------------- */
 

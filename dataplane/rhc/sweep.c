@@ -5,6 +5,8 @@
  * A departure or a filter change is an *event* in a short queue. Each instance records how many events
  * it has had, and each entry records its filter generation. A sweep brings them up to date in the
  * background. A sample or an access does that at once for what it touches, and so sees no old state.
+ *
+ * A departure skips the queue if the writer's footprint (instance.h) fits into a slice.
  */
 #include "base/invariant.h"
 #include "dataplane/rhc/steps.h"
@@ -49,8 +51,9 @@ static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 	}
 }
 
-struct apus_dp_instance *apus_dp_inbox_refresh(struct apus_dp_inbox *inbox,
-					       struct apus_dp_instance *i)
+/* Applies the events that the instance has missed, and then `last` (may be NULL). */
+static struct apus_dp_instance *refresh(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
+					const struct apus_dp_event *last)
 {
 	const struct apus_dp_instances *t = &inbox->history.instances;
 	uint8_t missed = (uint8_t)(t->epoch - i->epoch);
@@ -58,9 +61,17 @@ struct apus_dp_instance *apus_dp_inbox_refresh(struct apus_dp_inbox *inbox,
 	apus_invariant(missed <= t->event_count);
 	for (i->epoch = t->epoch; missed && i->handle; missed--)
 		apply(inbox, i, &t->events[t->event_count - missed]);
+	if (i->handle && last)
+		apply(inbox, i, last);
 	if (i->handle && apus_dp_history_is_purge_due(&inbox->history, i))
 		apus_dp_history_purge_instance(&inbox->history, i);
 	return i->handle ? i : NULL;
+}
+
+struct apus_dp_instance *apus_dp_inbox_refresh(struct apus_dp_inbox *inbox,
+					       struct apus_dp_instance *i)
+{
+	return refresh(inbox, i, NULL);
 }
 
 static bool is_untested(const struct apus_dp_inbox *inbox, const struct apus_dp_sample *e)
@@ -149,6 +160,51 @@ void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event)
 	t->epoch++;
 	if (t->event_count == 1)
 		apus_dp_inbox_sweep(inbox);
+}
+
+/* The instances that a writer's footprint covers, rounded up. */
+static uint32_t footprint_size(const struct apus_dp_instances *t, uint32_t slot)
+{
+	uint32_t bit_count = 0;
+
+	for (uint32_t idx = 0; idx < t->keys.used; idx += APUS_DP_FOOTPRINT_WORD)
+		bit_count +=
+			(uint32_t)__builtin_popcountll(*apus_dp_instances_footprint(t, slot, idx));
+	return bit_count * APUS_DP_FOOTPRINT_BIT;
+}
+
+/* Applies a departure to the instances of one word of a footprint, which begins at `first`. */
+static void apply_to_word(struct apus_dp_inbox *inbox, const struct apus_dp_event *event,
+			  uint32_t first, uint64_t word)
+{
+	struct apus_dp_instances *t = &inbox->history.instances;
+
+	for (; word; word &= word - 1) {
+		const uint32_t from =
+			first + (uint32_t)__builtin_ctzll(word) * APUS_DP_FOOTPRINT_BIT;
+
+		for (uint32_t idx = from; idx < from + APUS_DP_FOOTPRINT_BIT && idx < t->keys.used;
+		     idx++)
+			if (t->items[idx].handle)
+				(void)refresh(inbox, &t->items[idx], event);
+	}
+}
+
+void apus_dp_inbox_depart(struct apus_dp_inbox *inbox, struct apus_dp_event event)
+{
+	struct apus_dp_instances *t = &inbox->history.instances;
+	const bool is_posted =
+		inbox->sweep.untested || footprint_size(t, event.slot) > apus_dp_inbox_slice(inbox);
+
+	for (uint32_t idx = 0; idx < t->keys.used; idx += APUS_DP_FOOTPRINT_WORD) {
+		uint64_t *word = apus_dp_instances_footprint(t, event.slot, idx);
+
+		if (!is_posted)
+			apply_to_word(inbox, &event, idx, *word);
+		*word = 0;
+	}
+	if (is_posted)
+		apus_dp_inbox_post(inbox, event);
 }
 
 void apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,

@@ -118,6 +118,27 @@ static void a_departure_spares_what_a_new_writer_has_written(void **state)
 	assert_int_equal(count_in_state(APUS_STATE_NO_WRITERS), 2 * (KEYS - 1));
 }
 
+/* The instances of the small writer are the last, which a sweep of all instances would reach late. */
+static void a_small_writer_leaves_without_a_sweep(void **state)
+{
+	struct apus_writer *small;
+
+	(void)state;
+	options.last_value = true;
+	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
+	feed(1, KEYS);
+	POLL_UNTIL(count("reader.received") == KEYS);
+	small = feed(2, 0);
+	assert_int_equal(apus_write(small, &(struct tick){KEYS - 1, 2}), 0);
+	assert_int_equal(apus_write(small, &(struct tick){KEYS, 2}), 0);
+	POLL_UNTIL(count("reader.received") == KEYS + 2);
+	apus_writer_destroy(small);
+	POLL_UNTIL(apus_reader_matched(reader) == 1);
+	assert_int_equal(count("reader.restored"), 1);
+	assert_int_equal(count_in_state(APUS_STATE_ALIVE), KEYS);
+	assert_int_equal(count_in_state(APUS_STATE_NO_WRITERS), 2);
+}
+
 static void no_read_sees_an_instance_whose_purge_is_due(void **state)
 {
 	struct apus_writer *w = feed(1, KEYS);
@@ -238,6 +259,7 @@ int main(void)
 		BOTH(a_replaced_sample_is_lost_only_if_it_passes),
 		BOTH(a_take_during_a_failover_gets_the_standby),
 		BOTH(a_departure_spares_what_a_new_writer_has_written),
+		BOTH(a_small_writer_leaves_without_a_sweep),
 		BOTH(no_read_sees_an_instance_whose_purge_is_due),
 		BOTH(a_read_during_a_filter_change_gets_what_passes),
 		BOTH(a_status_counts_all_missed_deadlines),
