@@ -473,9 +473,9 @@ static APUS_ALWAYS_INLINE bool is_due_at(struct context *c, struct subject subje
 		return is_wanted;
 	if (c->writer_eid.value != subject.writer.value)
 		find_writer(c, subject.writer);
-	for (struct apus_dp_reader_state *s = c->found; s; s = next_of(s->chain_next, &c->writer)) {
-		if ((subject.reader.value && subject.reader.value != s->reader->eid.value) ||
-		    !is_in_pass(pass, s))
+	for (struct apus_dp_reader_state *s = first_of(c, subject.reader); s;
+	     s = subject.reader.value ? NULL : next_of(s->chain_next, &c->writer)) {
+		if (!is_in_pass(pass, s))
 			continue;
 		is_wanted = true;
 		if (pass->may_wait && overtakes(c, s, subject.seq)) {

@@ -104,7 +104,7 @@ static void begin_state(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 /* A reader has got an address, or has refused its log. The network repairs it from the history. */
 static void begin_route(struct apus_dp_writer_state *s, const struct apus_dp_reader_match *m)
 {
-	s->demoted = s->host.behind = false;
+	s->demoted = s->host.behind = s->net.answer.is_pending = false;
 	s->net.awaited = apus_dp_is_reliable(s) && !m->transient_local;
 	s->cursor = s->acked;
 }

@@ -63,6 +63,7 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	w->timers.reach.fn = apus_dp_writer_reach_fn;
 	w->timers.hold.fn = apus_dp_writer_batch_fn;
 	w->timers.slice.fn = slice_timer_fn;
+	w->timers.answers.fn = apus_dp_writer_answers_fn;
 	w->timers.shm.fn = apus_dp_writer_shm_fn;
 	w->seq.first = 1;
 	if (config->proof_secret)
@@ -85,7 +86,8 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 	struct apus_dp_timer *const timers[] = {
 		&writer->waiting.subflow.timer, &writer->timers.gap,
 		&writer->timers.hold,           &writer->timers.shm,
-		&writer->timers.slice,          &writer->timers.reach};
+		&writer->timers.slice,          &writer->timers.reach,
+		&writer->timers.answers};
 
 	apus_dp_order_leave(writer, now);
 	apus_dp_writer_send_rest(writer, now);

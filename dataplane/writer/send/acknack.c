@@ -9,6 +9,10 @@
 /* An acknowledgement count that ran backwards is believed again after this silence: its sender restarted
  * its counter, or the high count was forged. */
 #define COUNT_FORGET_NS (APUS_NS_PER_SEC / 2)
+/* New routes cost about 70 ns for each match. With so many matches, the readers that answer within this time for
+ * each match share that cost. */
+#define SHARED_ROUTING_MATCHES 256
+#define SHARED_ROUTING_NS      1000
 
 /* It does not depend on the match, because a reader that outlives its match remembers the number. */
 apus_seq apus_dp_writer_challenge(const struct apus_dp_writer *w,
@@ -116,6 +120,51 @@ static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_wr
 				     2 * path->congestion.latest_ns + APUS_DP_HB_FIRST_NS / 2);
 }
 
+/* Answers an ACKNACK that requests nothing. */
+static APUS_ALWAYS_INLINE void reply(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+				     bool has_report, bool is_news, struct apus_mono now)
+{
+	const bool asks = is_news || (!has_report && (s->rules == APUS_DP_RULES_REPORTS ||
+						      apus_dp_writer_acked_by(w, s) < w->seq.sent));
+
+	if (!asks && (s->signed_from || has_report))
+		apus_dp_writer_tally(w, s, now);
+	apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
+}
+
+/* Leaves a reader that has answered awaited for a moment, as if its answer were still under way. Returns false if
+ * the reader has to be served now. */
+static bool try_postpone(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
+			 const struct apus_wire_acknack *a, bool answers, struct apus_mono now)
+{
+	if (w->readers.match_count < SHARED_ROUTING_MATCHES || w->readers.awaited_count == 1 ||
+	    w->config.proof_secret || a->set.num_bits || (a->has_report && a->report.range_count))
+		return false;
+	s->net.answer.wants_heartbeat =
+		answers || (s->net.answer.is_pending && s->net.answer.wants_heartbeat);
+	s->net.answer.has_report = a->has_report;
+	s->net.answer.is_pending = true;
+	apus_dp_wheel_arm_by(
+		&w->worker->wheel, &w->timers.answers,
+		apus_mono_add(now, (int64_t)w->readers.match_count * SHARED_ROUTING_NS));
+	return true;
+}
+
+void apus_dp_writer_answers_fn(struct apus_dp_timer *timer, struct apus_mono now)
+{
+	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, timers.answers);
+
+	APUS_DP_EACH_MATCH (s, w)
+		s->net.awaited &= !s->net.answer.is_pending;
+	apus_dp_writer_derive(w, NULL);
+	APUS_DP_EACH_MATCH (s, w) {
+		if (s->net.answer.is_pending && apus_dp_writer_is_on_network(w, s) &&
+		    (s->net.answer.wants_heartbeat || apus_dp_writer_lags(w, s)))
+			reply(w, s, s->net.answer.has_report, apus_dp_writer_lags(w, s), now);
+		s->net.answer.is_pending = false;
+	}
+}
+
 /* A reader sends standard ACKNACKs until its first PING has come. */
 static APUS_ALWAYS_INLINE void serve(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 				     const struct apus_wire_acknack *a, bool is_news, bool answers,
@@ -126,18 +175,11 @@ static APUS_ALWAYS_INLINE void serve(struct apus_dp_writer *w, struct apus_dp_wr
 					 ? apus_dp_reports_acknack(w, s, a, now)
 					 : apus_dp_standard_acknack(w, s, a, now);
 
-	if (!has_request && (is_news || answers)) {
-		const bool asks = is_news ||
-				  (!a->has_report && (s->rules == APUS_DP_RULES_REPORTS ||
-						      apus_dp_writer_acked_by(w, s) < w->seq.sent));
-
-		if (!asks && (s->signed_from || a->has_report))
-			apus_dp_writer_tally(w, s, now);
-		apus_dp_writer_heartbeat(w, s, asks ? APUS_DP_HB_ASK : 0, now);
-	}
+	if (!has_request && (is_news || answers))
+		reply(w, s, a->has_report, is_news, now);
 	/* The feedback of a standard reader has done this already. */
 	if (has_request || s->rules != APUS_DP_RULES_STANDARD)
-		apus_dp_writer_follow_readers(w, d);
+		apus_dp_writer_follow_readers(w, d, s);
 	apus_dp_writer_send_more(w, d, now);
 }
 
@@ -174,7 +216,9 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	s->net.ack_count = a->count;
 	apus_dp_writer_purge(w, now);
 	if (s->net.awaited && has_answered(w, s, a, from)) {
-		s->net.awaited = false;
+		if (try_postpone(w, s, a, answers, now))
+			return answer;
+		s->net.awaited = s->net.answer.is_pending = false;
 		apus_dp_writer_derive(w, s);
 		is_news = s->acked < w->seq.sent;
 		if (w->config.proof_secret)

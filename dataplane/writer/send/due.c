@@ -144,6 +144,14 @@ struct apus_dp_due apus_dp_subflow_due(const struct apus_dp_writer *w,
 
 bool apus_dp_subflow_lags(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {
+	/* The leader has acknowledged least, unless readers that never block were left out. */
+	if (APUS_UNLIKELY(d->state_count >= APUS_DP_CROWD) && d->leaders.is_valid) {
+		if (apus_dp_writer_lags(w,
+					&w->readers.states[d->leaders.states[APUS_DP_LEADS_ACKED]]))
+			return true;
+		if (d->acked == w->seq.sent && !w->readers.may_drop)
+			return false;
+	}
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (apus_dp_writer_lags(w, s))
 			return true;

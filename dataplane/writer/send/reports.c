@@ -66,7 +66,7 @@ static void measure(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 		r->kept_bytes = report->kept_bytes;
 		r->answered_bytes = c->bytes;
 	}
-	apus_dp_writer_feed_back(w, d, &f, now);
+	apus_dp_writer_feed_back(w, d, s, &f, now);
 	if (d->rules == APUS_DP_RULES_BEST_EFFORT && apus_dp_writer_has_large(w))
 		apus_dp_spread_note_report(&d->subflow, f.lost_bytes > 0, now);
 	/* The queue is empty only now (slow/shallow), unless other members of a group lag (group/drain). */

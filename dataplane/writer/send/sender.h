@@ -142,6 +142,10 @@ static inline apus_seq apus_dp_span_next(const struct apus_dp_span *span)
 	return span->wanted ? span->first + __builtin_ctzll(span->wanted) : span->end;
 }
 
+/* acknack.c */
+
+apus_dp_timer_fn apus_dp_writer_answers_fn;
+
 /* burst.c */
 
 /** In place of an enum apus_wire_skip: no record can stand for the GAPs, which differ between the readers. */
@@ -291,10 +295,12 @@ apus_dp_timer_fn apus_dp_writer_path_fn;
 void apus_dp_writer_pause_subflows(struct apus_dp_writer *w);
 /** Gives each new destination its subflow. */
 void apus_dp_writer_resume_subflows(struct apus_dp_writer *w);
-/** Brings a subflow in line with what its readers have said. */
-void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_dp_destination *d);
+/** Brings a subflow in line with what its readers have said. Only `speaker` has said more; NULL: any may have. */
+void apus_dp_writer_follow_readers(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+				   const struct apus_dp_writer_state *speaker);
 /** The same after an answer, which also goes to the path. This call completes the feedback. */
 void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+			      const struct apus_dp_writer_state *speaker,
 			      struct apus_dp_feedback *f, struct apus_mono now);
 
 /* reach.c */

@@ -78,7 +78,7 @@ static inline void measure(struct apus_dp_writer *w, struct apus_dp_writer_state
 	/* Repairs have no checkpoint of their own (standard/large). */
 	if (s->net.confirmed >= st->covered && !st->next.fragment)
 		s->net.report.answered_bytes = st->sent_bytes;
-	apus_dp_writer_feed_back(w, d, &f, now);
+	apus_dp_writer_feed_back(w, d, s, &f, now);
 	if (st->is_behind || st->path->burst_bytes < APUS_DP_WINDOW_FIRST_BYTES)
 		adapt_burst(st->path, f.bytes, 0);
 	for (uint32_t i = 0; i < st->checkpoint_count; i++) {
@@ -260,7 +260,7 @@ static void repair(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 	    first.seq < a.d->subflow.next.seq) {
 		adapt_burst(path, 0, a.lost_bytes / a.d->state_count);
 		apus_dp_writer_feed_back(
-			w, a.d,
+			w, a.d, s,
 			&(struct apus_dp_feedback){.asked_at = {now.ns - c->latest_ns},
 						   .lost_bytes = a.lost_bytes / a.d->state_count,
 						   .is_standard = true},

@@ -9,6 +9,8 @@
  */
 #include "dataplane/writer/send/sender.h"
 
+#include <string.h>
+
 static void enter_path(struct apus_dp_destination *d, struct apus_dp_path *path)
 {
 	struct apus_dp_subflow *st = &d->subflow;
@@ -94,22 +96,38 @@ static enum apus_dp_rules rules_of(const struct apus_dp_writer *w,
 	return waits ? APUS_DP_RULES_REPORTS : APUS_DP_RULES_BEST_EFFORT;
 }
 
-/* A reliable KEEP_ALL subflow follows its slowest reader, and any other subflow its fastest. A reader
- * that never blocks does not count beside one that does (group/never-block, group/none-blocks). */
-APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_writer *w,
-						      struct apus_dp_destination *d)
+/* A reliable KEEP_ALL subflow follows its slowest reader, and any other subflow its fastest. */
+static inline bool follows_fastest(const struct apus_dp_writer *w,
+				   const struct apus_dp_destination *d)
+{
+	return d->rules < APUS_DP_RULES_STANDARD || w->cache.limits.depth ||
+	       (w->readers.may_drop && !d->has_blocker);
+}
+
+/* A reader that never blocks does not count beside one that does (group/never-block, group/none-blocks). */
+static inline bool counts(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			  const struct apus_dp_writer_state *s)
+{
+	return d->rules < APUS_DP_RULES_STANDARD ||
+	       (apus_dp_is_reliable(s) &&
+		!(w->readers.may_drop && d->has_blocker && s->match->never_blocks));
+}
+
+static APUS_ALWAYS_INLINE void follow(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+				      const uint32_t *states, uint32_t count)
 {
 	struct apus_dp_subflow *st = &d->subflow;
 	const bool waits = d->rules >= APUS_DP_RULES_STANDARD;
-	const bool is_mixed = w->readers.may_drop && d->has_blocker;
-	const bool fastest = !waits || w->cache.limits.depth || (w->readers.may_drop && !is_mixed);
+	const bool fastest = follows_fastest(w, d);
 	uint64_t answered = fastest ? 0 : st->sent_bytes;
 
 	st->room_end = fastest && waits ? 0 : UINT64_MAX;
 	st->is_lacked = false;
 	d->acked = w->seq.sent;
-	APUS_DP_EACH_MEMBER (s, w, d) {
-		if (waits && (!apus_dp_is_reliable(s) || (is_mixed && s->match->never_blocks)))
+	for (uint32_t i = 0; i < count; i++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[states[i]];
+
+		if (!counts(w, d, s))
 			continue;
 		answered = pick(fastest, answered, s->net.report.answered_bytes);
 		/* A backlog from before a reader's match needs none of its room (ordered/full-joiner). */
@@ -130,7 +148,102 @@ APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_write
 	apus_dp_subflow_release(st, st->answered_bytes);
 }
 
+/*
+ * follow() takes three extremes. In a reliable crowd, the readers that hold them are its *leaders*. Only a reader's
+ * own ACKNACK can lower one of its ranks. So while no leader's rank has risen, the leaders and the sender of an
+ * ACKNACK give the same result as all readers (a_crowd_is_followed_as_if_all_were_visited).
+ */
+static uint64_t rank_of(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			const struct apus_dp_writer_state *s, int lead)
+{
+	const uint64_t value =
+		lead == APUS_DP_LEADS_ROOM ? s->net.report.room_end : s->net.report.answered_bytes;
+
+	if (lead == APUS_DP_LEADS_ACKED)
+		return (uint64_t)apus_dp_writer_acked_by(w, s);
+	return follows_fastest(w, d) ? ~value : value;
+}
+
+/* False if follow() has a special case for the reader. */
+static bool is_ordinary(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			const struct apus_dp_writer_state *s)
+{
+	return !s->net.report.lacked && (follows_fastest(w, d) || s->cursor < d->subflow.next.seq);
+}
+
+static bool leaders_hold(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+{
+	for (int lead = 0; d->leaders.is_valid && lead < APUS_DP_LEADERS; lead++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[d->leaders.states[lead]];
+
+		if (!is_ordinary(w, d, s) || rank_of(w, d, s, lead) > d->leaders.ranks[lead])
+			return false;
+	}
+	return d->leaders.is_valid;
+}
+
+/* A hash breaks ties, so that a round of answers in any usual order replaces a leader only about ln(n) times. */
+static bool wins_tie(uint32_t idx, uint32_t other_idx)
+{
+	return idx * UINT32_C(0x9e3779b1) > other_idx * UINT32_C(0x9e3779b1);
+}
+
+static struct apus_dp_leaders elect(const struct apus_dp_writer *w,
+				    const struct apus_dp_destination *d, const uint32_t *states,
+				    uint32_t count)
+{
+	struct apus_dp_leaders l = {0};
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[states[i]];
+
+		if (!counts(w, d, s))
+			continue;
+		if (!is_ordinary(w, d, s))
+			return (struct apus_dp_leaders){0};
+		for (int lead = 0; lead < APUS_DP_LEADERS; lead++) {
+			const uint64_t rank = rank_of(w, d, s, lead);
+
+			if (!l.is_valid || rank < l.ranks[lead] ||
+			    (rank == l.ranks[lead] && wins_tie(s->idx, l.states[lead]))) {
+				l.ranks[lead] = rank;
+				l.states[lead] = s->idx;
+			}
+		}
+		l.is_valid = true;
+	}
+	return l;
+}
+
+static APUS_NOINLINE void follow_crowd(const struct apus_dp_writer *w,
+				       struct apus_dp_destination *d,
+				       const struct apus_dp_writer_state *speaker)
+{
+	const uint32_t *states = d->target.states;
+	uint32_t few[APUS_DP_LEADERS + 1], count = d->state_count;
+
+	if (speaker && is_ordinary(w, d, speaker) && leaders_hold(w, d)) {
+		memcpy(few, d->leaders.states, sizeof(d->leaders.states));
+		few[APUS_DP_LEADERS] = speaker->idx;
+		states = few;
+		count = APUS_ARRAY_LENGTH(few);
+	}
+	follow(w, d, states, count);
+	d->leaders = elect(w, d, states, d->subflow.is_lacked ? 0 : count);
+}
+
+APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_writer *w,
+						      struct apus_dp_destination *d,
+						      const struct apus_dp_writer_state *speaker)
+{
+	if (APUS_UNLIKELY(d->state_count >= APUS_DP_CROWD) && d->rules >= APUS_DP_RULES_STANDARD)
+		follow_crowd(w, d, speaker);
+	else
+		follow(w, d, d->target.states, d->state_count);
+}
+
 void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+			      const struct apus_dp_writer_state *speaker,
 			      struct apus_dp_feedback *f, struct apus_mono now)
 {
 	struct apus_dp_subflow *st = &d->subflow;
@@ -138,7 +251,7 @@ void apus_dp_writer_feed_back(const struct apus_dp_writer *w, struct apus_dp_des
 	const bool was_congested = st->path->congestion.is_congested;
 	const int64_t cap = st->path->congestion.policer.rate;
 
-	apus_dp_writer_follow_readers(w, d);
+	apus_dp_writer_follow_readers(w, d, speaker);
 	f->bytes = (int64_t)(st->answered_bytes - answered);
 	f->flight_bytes =
 		(int64_t)(st->path->flight_bytes + st->released_bytes - st->answered_bytes);
@@ -245,7 +358,7 @@ static void resume_subflow(struct apus_dp_writer *w, struct apus_dp_destination 
 	APUS_DP_EACH_MEMBER (s, w, d)
 		if (s->cursor > st->covered)
 			st->announced = apus_seq_max(st->announced, s->cursor);
-	apus_dp_writer_follow_readers(w, d);
+	apus_dp_writer_follow_readers(w, d, NULL);
 	apus_dp_writer_keep_unsent(w, d);
 	set_timer(w, d);
 }

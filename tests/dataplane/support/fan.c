@@ -301,6 +301,7 @@ void fan_init(struct fan *fan, uint32_t count, fan_expression_fn *expression, vo
 		if (!is_reliable(fan, i))
 			continue;
 		fan->writer->readers.states[i].net.awaited = false;
+		fan->writer->readers.awaited_count--;
 		fan->writer->readers.states[i].net.heard = fan->now;
 		fan->writer->readers.states[i].net.ack_count = 1;
 	}

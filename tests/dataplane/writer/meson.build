@@ -4,6 +4,7 @@ foreach name : [
   'batch',
   'best_effort_filters',
   'coherent_writer',
+  'crowd',
   'demote',
   'derive_model',
   'filter',
