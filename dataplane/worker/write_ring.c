@@ -82,17 +82,23 @@ static bool can_resume(const struct apus_dp_worker *worker)
 
 bool apus_dp_write_rings_unwatch(struct apus_dp_worker *worker)
 {
-	(void)set_watcher(worker, 0); /* Q3 */
-	apus_dp_target_collect(&worker->busy_rings);
-	for (const struct apus_dp_watch *w = worker->busy_rings.ready_first; w; w = w->ready_next) {
-		struct apus_dp_write_ring *ring = w->owner;
+	struct apus_dp_target *busy = &worker->busy_rings;
+	bool has_work = false;
 
-		if (!ring->is_blocked && !apus_dp_write_ring_is_empty(ring))
-			return false;
-		if (ring->is_blocked && !ring->writer->stall.period_ns)
+	(void)set_watcher(worker, 0); /* Q3 */
+	apus_dp_target_collect(busy);
+	/* This counts as a poll of the empty rings, because a worker that sleeps makes no others. */
+	for (struct apus_dp_watch *last = busy->ready_last, *watch = NULL; watch != last;) {
+		struct apus_dp_write_ring *ring = (watch = apus_dp_target_next(busy))->owner;
+
+		if (apus_dp_write_ring_is_empty(ring) && try_drop(ring))
+			continue;
+		apus_dp_target_keep(busy, watch);
+		has_work |= !ring->is_blocked && !apus_dp_write_ring_is_empty(ring);
+		if (!has_work && ring->is_blocked && !ring->writer->stall.period_ns)
 			apus_dp_writer_stall(ring->writer, apus_mono_now());
 	}
-	return !can_resume(worker);
+	return !has_work && !can_resume(worker);
 }
 
 void apus_dp_write_ring_alert(struct apus_dp_worker *worker, struct apus_dp_write_ring *ring)

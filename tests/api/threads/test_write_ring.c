@@ -198,7 +198,6 @@ static void a_sample_leaves_after_the_last_poll(void **state)
 	route_close(&p.route);
 }
 
-/* Runs in a process of its own, which leaves its participant to exit(). */
 static void a_quiet_ring_is_not_polled(void **state)
 {
 	struct pair p;
@@ -220,6 +219,31 @@ static void a_quiet_ring_is_not_polled(void **state)
 	route_close(&p.route);
 }
 
+static void a_quiet_ring_is_not_checked_before_each_sleep(void **state)
+{
+	struct apus_dp_worker *worker;
+	struct pair p;
+
+	(void)state;
+	pair_open(&p, ROUTE_SAME, settings("spawned"));
+	pair_match(&p);
+	worker = p.writer->worker;
+	for (int32_t x = 0; x < 3; x++) {
+		bool is_listed;
+
+		assert_int_equal(pair_write(&p, x), 0);
+		assert_int_equal(pair_take(&p).x, x);
+		apus_dp_worker_take_turn(worker);
+		for (int sleeps = 0; sleeps < 100; sleeps++)
+			(void)apus_dp_write_rings_unwatch(worker);
+		is_listed = worker->busy_rings.ready_first != NULL;
+		apus_dp_worker_end_turn(worker);
+		assert_false(is_listed);
+	}
+	route_close(&p.route);
+}
+
+/* Runs in a process of its own, which leaves its participant to exit(). */
 static int write_and_exit(const char *domain)
 {
 	const char *const list[] = {"domain", domain, "send.thread", "worker", NULL};
@@ -269,6 +293,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_refusal_fails_the_next_call),
 		cmocka_unit_test(a_sample_leaves_after_the_last_poll),
 		cmocka_unit_test(a_quiet_ring_is_not_polled),
+		cmocka_unit_test(a_quiet_ring_is_not_checked_before_each_sleep),
 		cmocka_unit_test(exit_sends_what_is_queued),
 	};
 
