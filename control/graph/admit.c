@@ -125,6 +125,7 @@ static bool install_kept(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 	e->record = kept->record;
 	e->own_path = kept->own_path;
 	e->generation = generation;
+	apus_ctl_graph_hash_terms(e);
 	if (e->own_path)
 		apus_ctl_graph_resolve(g, e);
 	now = apus_ctl_endpoint_path(e);

@@ -259,6 +259,10 @@ struct apus_ctl_endpoint {
 	uint32_t of_participant_next, of_participant_prev;
 	uint32_t group;                  /**< topic and type */
 	uint32_t group_next, group_prev; /**< same topic, type, kind and side */
+
+	/* Hashes with which apus_ctl_graph_judge() passes over endpoints in other partitions. */
+	uint32_t partition_hash; /**< of its only partition; 0: it has several, or a pattern */
+	uint32_t terms_hash;     /**< of all else that decides whether it matches */
 };
 
 /** SPDP is matched with Discovery Servers only, and reliable with them. */

@@ -173,6 +173,8 @@ uint32_t apus_ctl_graph_limit(const struct apus_ctl_graph *g, enum apus_ctl_limi
 uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,
 			      const struct apus_wire_endpoint_record *record, bool is_local,
 			      const struct apus_ctl_endpoint *self);
+/** Sets the hashes of an endpoint whose record is new. */
+void apus_ctl_graph_hash_terms(struct apus_ctl_endpoint *endpoint);
 /** Number of matches the verdicts would make for an endpoint with room for `room` of them. */
 uint32_t apus_ctl_graph_wanted(const struct apus_ctl_graph *g, uint32_t verdict_count,
 			       uint32_t room);

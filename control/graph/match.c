@@ -8,6 +8,7 @@
  */
 #include "control/graph/internal.h"
 
+#include "control/policy/partition.h"
 #include "control/types/builtin.h"
 
 #include "wire/discovery/form.h"
@@ -19,6 +20,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 /* ---- the rule ----------------------------------------------------------------------------------- */
 
@@ -118,12 +122,39 @@ int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *g,
 
 /* ---- candidates --------------------------------------------------------------------------------- */
 
+static uint32_t partition_hash(const struct apus_wire_endpoint_record *record)
+{
+	const char *names[APUS_WIRE_PARTITIONS_MAX];
+	const uint32_t count = apus_wire_endpoint_record_partitions(record, names);
+	const char *name = count ? names[0] : "";
+
+	return count > 1 || apus_ctl_partition_is_pattern(name)
+		       ? 0
+		       : (uint32_t)XXH3_64bits(name, strlen(name));
+}
+
+/* It covers what apus_ctl_graph_peer_mismatch() reads of one side, except the type name and the partitions. */
+void apus_ctl_graph_hash_terms(struct apus_ctl_endpoint *e)
+{
+	const struct apus_wire_endpoint_record *r = e->record;
+	const struct apus_wire_participant_record *peer = &e->participant->record;
+	const uint32_t small[] = {r->traits, r->builtin_type, peer->vendor, peer->product};
+	uint64_t hash = XXH3_64bits(small, sizeof(small));
+
+	hash = XXH3_64bits_withSeed(&r->types, sizeof(r->types), hash);
+	e->terms_hash = (uint32_t)XXH3_64bits_withSeed(&r->qos, sizeof(r->qos), hash) | 1;
+	e->partition_hash = partition_hash(r);
+}
+
+/* Incompatible QoS is reported across partitions too. So an endpoint in another partition is passed over only if
+ * the partition was all that kept the previous one with the same terms apart. */
 uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,
 			      const struct apus_wire_endpoint_record *record, bool is_local,
 			      const struct apus_ctl_endpoint *self)
 {
+	const uint32_t partition = partition_hash(record);
 	bool writer = record->is_writer;
-	uint32_t count = 0;
+	uint32_t count = 0, fitting_terms = 0;
 
 	if (group == APUS_CTL_NONE)
 		return 0;
@@ -135,12 +166,19 @@ uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,
 			const struct apus_ctl_endpoint *other = endpoint_at(g, idx);
 			int policy;
 
+			if (other->terms_hash == fitting_terms && partition &&
+			    other->partition_hash && other->partition_hash != partition)
+				continue;
 			if (self &&
 			    apus_ctl_graph_match(g, writer ? self : other, writer ? other : self))
 				continue;
 			policy = apus_ctl_graph_peer_mismatch(g, writer ? record : other->record,
 							      writer ? other->record : record,
 							      &g->config.types);
+			if (policy == APUS_POLICY_PARTITION) {
+				fitting_terms = other->terms_hash;
+				continue;
+			}
 			g->verdicts[count].idx = idx;
 			g->verdicts[count++].policy = or_keys(
 				g, policy, self ? &self->guid : &record->guid, &other->guid);

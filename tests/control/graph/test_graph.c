@@ -715,6 +715,33 @@ static void incompatible_qos_is_counted_once_a_version(void **state)
 	apus_ctl_graph_destroy(g);
 }
 
+/* Writers with the same QoS stand in a row, so all but the first can be passed over by their hashes. */
+static void other_partitions_hide_no_match_and_no_incompatible_qos(void **state)
+{
+	static const char *const names[] = {"a", "b", "own", "c", "o*", "d", "e", "f"};
+	struct apus_ctl_graph_config config = fixture_config();
+	struct apus_ctl_graph *g = fixture_graph(&config);
+	struct apus_ctl_endpoint *reader;
+	struct apus_qos qos;
+
+	(void)state;
+	fixture_add_participant(g, 1);
+	apus_qos_writer_default(&qos);
+	qos.partition_count = 1;
+	for (uint32_t i = 0; i < 8; i++) {
+		qos.partitions = &names[i];
+		qos.ownership = i == 5 || i == 6 ? APUS_EXCLUSIVE : APUS_SHARED;
+		assert_true(fixture_add(g, 1, 2 + i, true, "t", &qos, 1, NULL) > 0);
+	}
+	apus_qos_reader_default(&qos);
+	qos.partitions = &names[2];
+	qos.partition_count = 1;
+	fixture_add(g, 0, 1, false, "t", &qos, 1, &reader);
+	assert_int_equal(reader->match_count, 2);
+	assert_int_equal(reader->own->incompatible_total, 2);
+	apus_ctl_graph_destroy(g);
+}
+
 /* As between two participants: a new version of the writer is news to the reader, and to the writer only what it
  * was matched with. */
 static void incompatible_qos_of_our_own_is_counted_once_a_version(void **state)
@@ -933,6 +960,7 @@ int main(void)
 		cmocka_unit_test(another_type_on_the_topic_is_counted),
 		cmocka_unit_test(type_hashes_decide_where_both_have_them),
 		cmocka_unit_test(builtin_endpoints_match_by_their_bits),
+		cmocka_unit_test(other_partitions_hide_no_match_and_no_incompatible_qos),
 		cmocka_unit_test(addresses_follow_the_announcements),
 		cmocka_unit_test(ten_thousand_are_lost_in_one_pass),
 	};
