@@ -5,6 +5,7 @@
  * many readers in shared memory.
  * Method: driven workers on each route. The work is the number of matches in the reader's snapshots.
  */
+#include "control/participant/builtin/builtin.h"
 #include "control/participant/shm/internal.h"
 #include "tests/api/support/tick_type.h"
 
@@ -177,12 +178,49 @@ static void a_reader_costs_one_route(void **state)
 	route_close(&pair);
 }
 
+static int64_t assertion_period_ns(void)
+{
+	int64_t ns;
+
+	pthread_mutex_lock(&pair.w->lock);
+	ns = pair.w->builtin->alive.automatic_ns;
+	pthread_mutex_unlock(&pair.w->lock);
+	return ns;
+}
+
+/* A deletion visits no other writer, so the period follows later. */
+static void liveliness_follows_the_shortest_lease_that_is_left(void **state)
+{
+	const int64_t periods_ns[] = {SEC / 10, SEC / 100}, end = route_now() + 60 * SEC;
+	struct apus_qos qos;
+	const struct apus_writer_options o = {
+		.size = sizeof(o), .topic = TOPIC, .type = &tick_types[0], .qos = &qos};
+
+	(void)state;
+	route_open(&pair, ROUTE_SAME, 10, NULL);
+	apus_qos_writer_default(&qos);
+	for (int i = 0; i < 2; i++) {
+		qos.lease_ns = 3 * periods_ns[i];
+		assert_int_equal(apus_writer_new(pair.w, &o, &writers[i]), 0);
+		assert_int_equal(assertion_period_ns(), periods_ns[i]);
+	}
+	for (int i = 1; i >= 0; i--) {
+		apus_writer_destroy(writers[i]);
+		while (assertion_period_ns() != (i ? periods_ns[0] : 0)) {
+			assert_true(route_now() < end);
+			route_settle(&pair);
+		}
+	}
+	route_close(&pair);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_writer_costs_one_match),
 		cmocka_unit_test(so_does_one_of_a_filtered_reader),
 		cmocka_unit_test(a_reader_costs_one_route),
+		cmocka_unit_test(liveliness_follows_the_shortest_lease_that_is_left),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

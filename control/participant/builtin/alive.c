@@ -58,22 +58,42 @@ static void shorter(int64_t *period_ns, int64_t lease_ns)
 		*period_ns = third;
 }
 
-void apus_ctl_domain_alive_changed(struct apus_participant *p)
+static void cover_lease(struct apus_ctl_alive *a, const struct apus_dp_writer_config *c)
+{
+	if (!apus_dp_is_finite(c->lease_ns))
+		return;
+	if (c->liveliness == APUS_AUTOMATIC)
+		shorter(&a->automatic_ns, c->lease_ns);
+	else if (c->liveliness == APUS_MANUAL_BY_PARTICIPANT)
+		shorter(&a->manual_ns, c->lease_ns);
+}
+
+void apus_ctl_domain_alive_add(struct apus_participant *p, const struct apus_writer *w)
 {
 	struct apus_ctl_alive *a = &p->builtin->alive;
 
-	a->automatic_ns = a->manual_ns = 0;
-	for (const struct apus_writer *w = p->writers; w; w = w->next) {
-		const struct apus_dp_writer_config *c = &w->dp->config;
-
-		if (!apus_dp_is_finite(c->lease_ns))
-			continue;
-		if (c->liveliness == APUS_AUTOMATIC)
-			shorter(&a->automatic_ns, c->lease_ns);
-		else if (c->liveliness == APUS_MANUAL_BY_PARTICIPANT)
-			shorter(&a->manual_ns, c->lease_ns);
-	}
+	cover_lease(a, &w->dp->config);
 	a->automatic_due.ns = a->manual_due.ns = 0; /* at once: readers are waiting for it */
+}
+
+void apus_ctl_domain_alive_remove(struct apus_participant *p)
+{
+	p->builtin->alive.is_outdated = true;
+}
+
+/* This visits all writers, so it waits until a message is due. A period that is too short does no harm. */
+static void update_periods(struct apus_participant *p, struct apus_mono now)
+{
+	struct apus_ctl_alive *a = &p->builtin->alive;
+	const bool is_due = (a->automatic_ns && now.ns >= a->automatic_due.ns) ||
+			    (a->manual_ns && now.ns >= a->manual_due.ns);
+
+	if (!a->is_outdated || !is_due)
+		return;
+	a->is_outdated = false;
+	a->automatic_ns = a->manual_ns = 0;
+	for (const struct apus_writer *w = p->writers; w; w = w->next)
+		cover_lease(a, &w->dp->config);
 }
 
 /* Tells the readers of this process, and others, that a manual writer was active on some worker. */
@@ -116,8 +136,10 @@ struct apus_mono apus_ctl_domain_alive_turn(struct apus_participant *p, struct a
 {
 	struct apus_ctl_alive *a = &p->builtin->alive;
 	struct apus_mono next = NEVER;
-	int64_t period_ns = automatic_period(p);
+	int64_t period_ns;
 
+	update_periods(p, now);
+	period_ns = automatic_period(p);
 	if (period_ns) {
 		struct apus_mono latest = apus_mono_add(now, period_ns);
 

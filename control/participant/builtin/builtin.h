@@ -40,6 +40,7 @@ struct apus_ctl_builtin_pair {
 struct apus_ctl_alive {
 	int64_t automatic_ns, manual_ns; /* periods; 0 = no writer needs it */
 	struct apus_mono automatic_due, manual_due;
+	bool is_outdated; /* the periods may be those of deleted writers */
 	uint64_t manual_seen[APUS_CTL_CORES_MAX];
 };
 
@@ -95,8 +96,10 @@ struct apus_ctl_builtins {
 /** alive.c: another participant asserted its writers. Under lock and control turn. */
 void apus_ctl_domain_on_alive(struct apus_participant *p,
 			      const struct apus_wire_liveliness *message, struct apus_mono now);
-/** The writers changed. Under lock. */
-void apus_ctl_domain_alive_changed(struct apus_participant *p);
+/** A writer with a finite lease has been created. Under lock. */
+void apus_ctl_domain_alive_add(struct apus_participant *p, const struct apus_writer *w);
+/** Such a writer has been deleted. Under lock. */
+void apus_ctl_domain_alive_remove(struct apus_participant *p);
 /** Sends what is due; returns when to call again. Under lock and control turn. */
 struct apus_mono apus_ctl_domain_alive_turn(struct apus_participant *p, struct apus_mono now);
 

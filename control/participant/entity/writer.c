@@ -281,8 +281,8 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 		APUS_DLIST_PUSH(participant->writers, w, next, link);
 		if (w->publisher)
 			w->publisher->member_count++;
-		if (apus_dp_is_finite(qos.lease_ns)) /* it looks at all writers */
-			apus_ctl_domain_alive_changed(participant);
+		if (apus_dp_is_finite(qos.lease_ns))
+			apus_ctl_domain_alive_add(participant, w);
 		apus_ctl_durability_expect(participant, w);
 		apus_ctl_note_created(participant, w->endpoint);
 	}
@@ -360,7 +360,7 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 	if (writer->publisher)
 		writer->publisher->member_count--;
 	if (apus_dp_is_finite(writer->dp->config.lease_ns))
-		apus_ctl_domain_alive_changed(p);
+		apus_ctl_domain_alive_remove(p);
 	apus_ctl_domain_shm_forget(p, writer);
 	apus_ctl_domain_changed(p);
 	pthread_mutex_unlock(&p->lock);
