@@ -60,7 +60,9 @@ struct writer_state {
 	int64_t known_seq;     /**< the file had its changes up to here when it appeared */
 	int64_t elsewhere_seq; /**< the same for its stream in the other places of its partitions */
 	int64_t appeared_wall_ns;
-	int64_t deferred_seq; /**< its changes up to here have waited for their type, */
+	int64_t offset_ns;       /**< turns its source times into the store's wall clock */
+	int64_t written_wall_ns; /**< of the present change; INT64_MAX: its arrival counts */
+	int64_t deferred_seq;    /**< its changes up to here have waited for their type, */
 	struct apus_range deferred_logical_times; /**< and came in these logical times */
 	struct apus_range
 		skipped;        /**< covers the numbers that it has settled without sending them */
@@ -192,6 +194,8 @@ uint32_t intake_step_rows(const struct store *store);
 void intake_interpose(struct store *store);
 /** In the tag of a stream's change: its writer has written all numbers since its previous change. */
 #define INTAKE_IN_STEP 0x10000
+/** The tag of a writer's change has its enum apus_arrival times this. */
+#define INTAKE_ARRIVAL 0x20000
 
 /* health.c */
 
@@ -272,9 +276,9 @@ const struct source *keeper_find(struct store *store, const struct apus_guid *wr
 bool keeper_is_live(const struct source *source);
 /** True if its liveliness lease also lasts beyond an instant. */
 bool keeper_is_alive(struct store *store, const struct source *source, int64_t wall_ns);
-/** For a change that its writer wrote before the store had discovered that participant: the latest time of the
- *  write, by the store's clock. INT64_MAX for any other change, and if the writer's clock is not known. */
-int64_t order_unseen_write(const struct source *source, const struct apus_raw_sample *change);
+/** Sets the writer's `written_wall_ns` for its next change. */
+void order_date(struct store *store, const struct source *source,
+		const struct apus_raw_sample *change, enum apus_arrival arrival);
 /** Sets a row's `heard` and flags. Returns false for a value that a later one has replaced. */
 bool order_row(struct store *store, const struct source *source, struct row *row);
 

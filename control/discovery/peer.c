@@ -179,14 +179,19 @@ void apus_ctl_discovery_end_predecessors(struct apus_ctl_discovery *d,
 	}
 }
 
-/* A peer that does not announce its time has a known clock only if it runs on this host. */
+/* A peer that has yet to announce its time sent its announcement after the stamp. One of Apus that never does has a
+ * known clock if it runs on this host. */
 static void begin_unseen_time(struct apus_ctl_participant *p, const struct apus_ctl_heard *heard)
 {
 	p->unseen_first_ns = p->unseen_last_ns = INT64_MAX;
 	p->clock_offset_ns = 0;
-	if (!is_relayed(p) && p->record.vendor == APUS_WIRE_VENDOR &&
-	    p->record.product >= APUS_WIRE_PRODUCT(0, 8, 0)) {
+	if (p->record.vendor != APUS_WIRE_VENDOR)
+		return;
+	if (!is_relayed(p) && p->record.product >= APUS_WIRE_PRODUCT(0, 8, 0)) {
 		p->unseen_last_ns = INT64_MIN;
+		if (__builtin_sub_overflow(heard->received.ns, heard->stamp.ns,
+					   &p->clock_offset_ns))
+			p->clock_offset_ns = INT64_MAX;
 	} else if (p->same_host && heard->stamp.ns != APUS_WALL_NONE.ns) {
 		p->unseen_first_ns = heard->stamp.ns;
 		p->unseen_last_ns = heard->received.ns;

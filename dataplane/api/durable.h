@@ -52,7 +52,9 @@ struct apus_dp_position_visitor {
 	void (*add)(void *user, const struct apus_feed_range *taken);
 	void *user;
 };
-void apus_dp_durable_position(struct apus_reader *r, const struct apus_dp_position_visitor *v);
+/** The time stands for the origins with the oldest samples, if there are more than `origins_max`. */
+void apus_dp_durable_position(struct apus_reader *r, size_t origins_max,
+			      const struct apus_dp_position_visitor *v);
 /** An enum apus_resume_state, or APUS_ELOST. */
 int apus_dp_durable_resume_state(struct apus_reader *r);
 
@@ -82,7 +84,7 @@ void apus_dp_durable_take_news(struct apus_reader *r, struct apus_dp_durable_new
 void apus_dp_durable_keep_request(struct apus_reader *r);
 
 #define APUS_DP_RECEIVED_PAGE  256
-#define APUS_DP_RECEIVED_PAGES 128
+#define APUS_DP_RECEIVED_PAGES 16384
 /** Gives one page of what the reader has, and returns the number of its ranges. */
 uint32_t apus_dp_durable_received(struct apus_reader *r, uint32_t page,
 				  struct apus_feed_range out[APUS_DP_RECEIVED_PAGE],

@@ -2,12 +2,13 @@
 /* What the durability module asks of a reader; see durable.h. */
 #include "dataplane/api/durable.h"
 
+#include "base/log.h"
 #include "dataplane/reader/durable/resume.h"
 
 #define PAGE_ORIGINS (APUS_DP_RECEIVED_PAGE / APUS_DP_ORIGIN_RANGES)
 
-_Static_assert(2 * APUS_DP_RESUME_WRITERS <= PAGE_ORIGINS * APUS_DP_RECEIVED_PAGES,
-	       "the pages cover both tables");
+_Static_assert(APUS_DP_RESUME_WRITERS_MAX <= PAGE_ORIGINS * APUS_DP_RECEIVED_PAGES,
+	       "the pages cover a table");
 
 /* ---- positions ---- */
 
@@ -40,9 +41,11 @@ bool apus_dp_start_add(struct apus_dp_resume *start, const struct apus_feed_rang
 	struct apus_dp_resume_writer *w;
 
 	if (range->first < 1 || range->last < range->first || range->last > APUS_DP_SEQ_MAX ||
-	    (start->count == start->capacity && !apus_dp_resume_find(start, &range->origin)))
+	    (start->count == start->capacity_max && !apus_dp_resume_find(start, &range->origin)))
 		return false;
 	w = apus_dp_resume_find_or_add(start, &range->origin);
+	if (start->forgotten_ns) /* for lack of memory */
+		return false;
 	if (range->first > 1)
 		return apus_ranges_add(&w->ahead, range->first, range->last);
 	w->last = range->last;
@@ -66,17 +69,29 @@ void apus_dp_start_request(const struct apus_dp_resume *p, struct apus_feed_requ
 	}
 }
 
-void apus_dp_durable_position(struct apus_reader *r, const struct apus_dp_position_visitor *v)
+void apus_dp_durable_position(struct apus_reader *r, size_t origins_max,
+			      const struct apus_dp_position_visitor *v)
 {
 	struct apus_dp_resume *p;
+	int64_t from_ns, since_ns;
 
 	apus_dp_reader_turn(r);
 	p = r->dp->durable.resume;
+	from_ns = apus_dp_resume_time_of_latest(p, origins_max);
+	since_ns = p->since_ns;
+	if (from_ns != INT64_MIN)
+		apus_warn_once(
+			&p->has_warned_short,
+			"reader \"%s\": the position of %u writers exceeds its buffer, so the next run would skip a late sample as old as the earliest; add the length that apus_reader_position() returns for NULL to the buffer's size",
+			r->dp->topic, p->count);
+	if (from_ns > since_ns)
+		since_ns = apus_seq_max(since_ns,
+					apus_seq_min(from_ns, apus_dp_resume_untaken_time(p)));
 	/* Only a reader that has not begun yet may start at whatever is the oldest sample. */
-	v->begin(v->user, p->starts_anywhere && p->since_ns == INT64_MIN
+	v->begin(v->user, p->starts_anywhere && since_ns == INT64_MIN
 				  ? UNSERVED + p->first_start_ns / 1000
-				  : apus_seq_max(p->since_ns, INT64_MIN + 1));
-	apus_dp_resume_visit_taken(p, v->add, v->user);
+				  : apus_seq_max(since_ns, INT64_MIN + 1));
+	apus_dp_resume_visit_taken(p, from_ns, v->add, v->user);
 	apus_dp_worker_end_turn(r->worker);
 }
 

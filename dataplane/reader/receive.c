@@ -125,6 +125,8 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 		.seq = a->seq,
 		.previous = a->lost ? 0 : s->last_admitted,
 		.change = a->change,
+		.arrival =
+			s->reader->defers_acks ? apus_dp_deferred_arrival(s, a, reception->now) : 0,
 		.dialect = s->dialect,
 		.key_only = a->payload && !a->has_data,
 		.payload = a->payload,

@@ -21,7 +21,9 @@
 extern "C" {
 #endif
 
-/** Room for any position and its NUL. A position needs about 70 bytes for each writer. */
+/** A buffer of at least this size always gets a position. A position needs about 60 bytes for each writer.
+ *  Where those do not fit, it names the latest 4,000 or more, and a source time stands for all earlier samples.
+ *  To name every writer, ask apus_reader_position() for the length, and add this. */
 #define APUS_POSITION_BYTES_MAX 327680
 
 /** Where a reader starts. All zero: at the oldest sample that the store has. */

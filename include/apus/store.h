@@ -43,6 +43,16 @@ APUS_API unsigned apus_raw_sample_origin(const struct apus_raw_sample *sample,
  *  for other readers, as when a watch list grows. Returns 0 if one of them may be lost, or if the writer is
  *  not Apus. Call it inside on_sample, with that pointer. */
 APUS_API int64_t apus_raw_sample_previous(const struct apus_raw_sample *sample);
+
+/** What the arrival of a change says about the time of its write. */
+enum apus_arrival {
+	APUS_ARRIVAL_AWAITED, /**< the reader knew of it: it is history or a repair, or had to wait */
+	APUS_ARRIVAL_PUSHED, /**< it is live, unless its writer is still sending the history */
+	APUS_ARRIVAL_LIVE,
+};
+
+/** For a reader that defers. Call it inside on_sample, with that pointer. NULL gives APUS_ARRIVAL_AWAITED. */
+APUS_API enum apus_arrival apus_raw_sample_arrival(const struct apus_raw_sample *sample);
 /** The GUID of a writer's stream, or else its own. Call it as apus_endpoint_info_data(). */
 APUS_API struct apus_guid apus_endpoint_info_origin(const struct apus_endpoint_info *info);
 
@@ -50,7 +60,7 @@ APUS_API struct apus_guid apus_endpoint_info_origin(const struct apus_endpoint_i
  *  that clock is not known. `last_ns` is INT64_MIN if it had no TRANSIENT or PERSISTENT writer until then. */
 struct apus_unseen_time {
 	int64_t first_ns, last_ns;
-	int64_t offset_ns; /**< this host's clock is at most so far ahead of that one */
+	int64_t offset_ns; /**< this host's clock is at most so far ahead of that one; 0: not known */
 };
 
 /** Call it as apus_participant_info_process(), for the participant of an endpoint's event. It cannot fail. */

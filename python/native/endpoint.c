@@ -268,13 +268,17 @@ static PyObject *select_samples(PyObject *Py_UNUSED(module), PyObject *arguments
 static PyObject *position(PyObject *Py_UNUSED(module), PyObject *handle)
 {
 	struct handle *h = pin(handle, READER);
-	char *text = h ? malloc(APUS_POSITION_BYTES_MAX) : NULL;
 	PyObject *result;
+	size_t bytes;
+	char *text;
 	int rc;
 
 	if (!h)
 		return NULL;
-	rc = text ? apus_reader_position(h->entity, text, APUS_POSITION_BYTES_MAX) : APUS_ENOMEM;
+	rc = apus_reader_position(h->entity, NULL, 0);
+	bytes = APUS_POSITION_BYTES_MAX + (size_t)(rc > 0 ? rc : 0);
+	text = malloc(bytes);
+	rc = text ? apus_reader_position(h->entity, text, bytes) : APUS_ENOMEM;
 	result = rc < 0 ? raise_error(rc, NULL) : text_of(text);
 	free(text);
 	return unpinned(h, result);

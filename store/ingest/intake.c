@@ -42,6 +42,8 @@ void intake_on_original(void *user, struct source *source, const struct apus_raw
 			unsigned tag)
 {
 	tag |= sample->seq == source->in_step_seq ? INTAKE_IN_STEP : 0;
+	if (!source->is_of_store && sample->seq == source->arrived_seq)
+		tag |= source->arrival * INTAKE_ARRIVAL;
 	queue_push(&((struct store *)user)->incoming, &(struct queued){*sample, source, tag});
 }
 

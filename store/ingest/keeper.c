@@ -19,14 +19,16 @@ static struct writer_state *state_of(struct store *store, struct source *s)
 
 	if (w || store->database.failed)
 		return w;
-	w = calloc(1, sizeof(*w));
+	w = malloc(sizeof(*w));
+	if (w)
+		*w = (struct writer_state){.appeared_wall_ns = wall_now_ns(),
+					   .offset_ns = s->unseen.offset_ns,
+					   .written_wall_ns = INT64_MAX};
+	else
+		complain("no memory");
 	tap_lock(store->tap);
 	s->user = w;
 	tap_unlock(store->tap);
-	if (w)
-		w->appeared_wall_ns = wall_now_ns();
-	else
-		complain("no memory");
 	store->database.failed = !w;
 	return w;
 }
@@ -438,7 +440,7 @@ static void note_heard(struct store *store, const struct change *c)
 	const bool was_deferred = c->row.sample.seq <= w->deferred_seq;
 	struct database *d = &store->database;
 	struct topic_version *version = w->version;
-	const int64_t written_ns = order_unseen_write(c->source, &c->row.sample);
+	const int64_t written_ns = w->written_wall_ns;
 	int64_t logical_time;
 
 	if (was_deferred && !c->origin->first_logical_time)
@@ -596,7 +598,8 @@ static void keep_change(struct store *store, struct change *c)
 	sample->key_only |= !sample->payload;
 	if (sample->source_time_ns == INT64_MIN)
 		sample->source_time_ns = sample->reception_time_ns;
-	w->is_past_history |= sample->source_time_ns > c->source->unseen.last_ns;
+	if (!c->source->is_of_store)
+		order_date(store, c->source, sample, c->tag / INTAKE_ARRIVAL);
 	c->origin = database_edit_origin(&store->database, w->version, &sample->writer);
 	c->depth = depth_of(store, c);
 	is_held = is_duplicate(store, c);
@@ -713,7 +716,7 @@ void keeper_keep(struct store *store, struct source *s, const struct apus_raw_sa
 	if (w->is_guess && w->key_type && !type_fits(w->key_type, sample))
 		w->key_type = NULL;
 	w->is_guess = false;
-	w->has_skipped |= !s->is_of_store && (tag & ~INTAKE_IN_STEP) == APUS_FEED_LATER;
+	w->has_skipped |= !s->is_of_store && tag % INTAKE_IN_STEP == APUS_FEED_LATER;
 	if (store->database.tombstones.has_hashed)
 		ended_add_key(store, s, sample);
 	if (s->is_of_store && tag & MIRROR_DOUBTED)

@@ -144,58 +144,48 @@ static bool has_left_before(struct store *store, const struct apus_guid *writer,
 		      ((const struct writer_state *)s->user)->ended_wall_ns < wall_ns);
 }
 
-/* A source time in front of the participant's creation is the application's choice, or its clock has been set. */
-int64_t order_unseen_write(const struct source *s, const struct apus_raw_sample *change)
+/*
+ * A source time in front of the participant's creation is the application's choice, or its clock has been set.
+ * Such a change counts from its arrival, unless it is in the history of a participant that is older than this run.
+ */
+static int64_t date_by_participant(const struct store *store, const struct apus_unseen_time *unseen,
+				   const struct apus_raw_sample *change)
 {
-	const struct writer_state *w = s->user;
-	int64_t wall_ns;
+	const int64_t created_ns = unseen->first_ns + unseen->offset_ns;
 
-	if (s->is_of_store || w->is_past_history || change->source_time_ns < s->unseen.first_ns ||
-	    __builtin_add_overflow(change->source_time_ns, s->unseen.offset_ns, &wall_ns))
-		return INT64_MAX;
-	return wall_ns;
+	return created_ns < store->started_wall_ns &&
+			       !is_clearly_before(unseen->last_ns,
+						  change->reception_time_ns - unseen->offset_ns,
+						  HISTORY_NS)
+		       ? created_ns
+		       : INT64_MAX;
 }
 
 /*
- * A store that starts gets the histories of the live writers in any order, and mixed with new samples.
- * It was not there to see which value came last, so source times decide. This tells such a history from
- * the new samples of a writer whose clock is behind.
+ * A live change was written when it arrived, and so shows how far its writer's clock is behind. That offset dates
+ * the changes that come late. Until the first live change the participant's announcement gives it, or else the
+ * clocks are taken to agree.
  */
-static bool is_old_history(struct store *store, const struct writer_state *w,
-			   const struct apus_raw_sample *change,
-			   const struct apus_raw_sample *latest)
+void order_date(struct store *store, const struct source *s, const struct apus_raw_sample *change,
+		enum apus_arrival arrival)
 {
-	const int64_t started_ns = store->started_wall_ns;
-	/* A stream's numbers may be known from another of its writers. */
-	const bool returns = w->known_seq && !apus_guid_is_stream(&change->writer);
+	const bool has_clock = s->unseen.first_ns != INT64_MAX;
+	const int64_t time_ns = change->source_time_ns, arrived_ns = change->reception_time_ns;
+	struct writer_state *w = s->user;
+	int64_t wall_ns;
 
-	if (change->source_time_ns >= started_ns || w->is_past_history)
-		return false;
-	/* This run has seen neither being written, however late it finds their writers. */
-	if (latest->source_time_ns < started_ns && latest->reception_time_ns >= started_ns)
-		return true;
-	if (change->reception_time_ns > w->appeared_wall_ns + HISTORY_NS)
-		return false;
-	/* The previous run would have heard an older change, unless it got this one from a history too. */
-	if (latest->reception_time_ns < started_ns)
-		return latest->reception_time_ns > 0 &&
-		       latest->source_time_ns < latest->reception_time_ns - LATE_NS;
-	if (!returns && w->appeared_wall_ns > started_ns + HISTORY_NS)
-		return false;
-	if (w->known_seq || w->appeared_wall_ns < latest->reception_time_ns)
-		return true;
-	return store->discovered_ns &&
-	       !has_left_before(store, &latest->writer, w->appeared_wall_ns);
-}
-
-/* True if a writer was running beside the writer of a change that has come since the store's start. That one's history
- * may come before the store has discovered this one. */
-static bool was_running(const struct store *store, const struct writer_state *w,
-			const struct apus_raw_sample *other)
-{
-	return other->reception_time_ns >= store->started_wall_ns &&
-	       (w->known_seq || other->source_time_ns < store->started_wall_ns ||
-		w->appeared_wall_ns <= other->reception_time_ns);
+	w->is_past_history |=
+		time_ns > s->unseen.last_ns || (!has_clock && arrival == APUS_ARRIVAL_LIVE);
+	w->written_wall_ns = INT64_MAX;
+	if (w->is_past_history && arrival != APUS_ARRIVAL_AWAITED) {
+		if (__builtin_sub_overflow(arrived_ns, time_ns, &w->offset_ns))
+			w->offset_ns = 0;
+	} else if (has_clock && time_ns < s->unseen.first_ns) {
+		w->written_wall_ns = date_by_participant(store, &s->unseen, change);
+	} else if (!__builtin_add_overflow(time_ns, w->offset_ns, &wall_ns) &&
+		   (!w->is_past_history || is_clearly_before(wall_ns, arrived_ns, LATE_NS))) {
+		w->written_wall_ns = wall_ns;
+	}
 }
 
 /* True for a change from a time in which the store stood still. It gets those one writer after the other. */
@@ -308,16 +298,7 @@ static bool is_older(struct store *store, const struct source *s, const struct r
 	    was_queued(store, &row->sample))
 		return true;
 	/* The writer was out of reach, so the arrival says nothing. A successor with a slow clock has written later. */
-	if (order_unseen_write(s, &row->sample) < latest->sample.reception_time_ns)
-		return is_older_by_clock(store, w->version, row, latest);
-	/* A log follows source times only among the writers that were running at the store's start. */
-	if (row->log)
-		return was_running(store, w, &latest->sample) &&
-		       (w->known_seq ||
-			keeper_is_live(keeper_find(store, &latest->sample.writer))) &&
-		       is_old_history(store, w, &row->sample, &latest->sample) &&
-		       is_older_by_clock(store, w->version, row, latest);
-	return is_old_history(store, w, &row->sample, &latest->sample) &&
+	return w->written_wall_ns < latest->sample.reception_time_ns &&
 	       is_older_by_clock(store, w->version, row, latest);
 }
 
@@ -411,11 +392,11 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 	if (!s->is_of_store &&
 	    (w->appeared_wall_ns < store->started_wall_ns + HISTORY_NS ||
 	     row->sample.source_time_ns < store->started_wall_ns ||
-	     order_unseen_write(s, &row->sample) != INT64_MAX) &&
+	     w->written_wall_ns != INT64_MAX) &&
 	    compare_logical_times(d, w->version, row, latest) > 0)
 		w->overtaker =
 			(struct apus_sample_identity){latest->sample.writer, latest->sample.seq};
-	if (order_unseen_write(s, &row->sample) != INT64_MAX && goes_back(store, w, row, latest))
+	if (w->written_wall_ns != INT64_MAX && goes_back(store, w, row, latest))
 		doubts_tell_running(store, w->version, APUS_FEED_DOUBTS_ORDER);
 	if (!is_exclusive &&
 	    (!row->log || keeper_is_live(keeper_find(store, &row->sample.writer)))) {
@@ -423,7 +404,7 @@ bool order_row(struct store *store, const struct source *s, struct row *row)
 
 		add_heard(store, &heard, w->version, &row->sample);
 		database_amend(d, w->version, row->instance, &heard);
-		w->has_outdated |= row->log && order_unseen_write(s, &row->sample) != INT64_MAX;
+		w->has_outdated |= row->log && w->written_wall_ns != INT64_MAX;
 		note_contest(w, row, latest->id);
 	}
 	return row->log;

@@ -38,6 +38,7 @@ import cases_ros  # noqa: F401
 import cases_security  # noqa: F401
 import cases_server  # noqa: F401
 import cases_service  # noqa: F401
+import cases_store  # noqa: F401
 import cases_stream  # noqa: F401
 import cases_writer  # noqa: F401
 import cases_trouble  # noqa: F401

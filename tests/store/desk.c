@@ -86,7 +86,7 @@ static void write_days(void)
 	}
 }
 
-/* More writers than a reader remembers. They come in groups, which share their commits. */
+/* More writers than a reader has room for at first. They come in groups, which share their commits. */
 static void write_jobs(void)
 {
 	enum { JOBS = 4400, GROUP = 50 };
@@ -165,6 +165,35 @@ static void expect_from(const char *position, const char *digits)
 	apus_reader_destroy(r);
 }
 
+/* A position names all writers that fit. Otherwise its time stands for the earliest. */
+static void name_many_writers(const char *head)
+{
+	enum { WRITERS = 9000, BYTES = 2 * APUS_POSITION_BYTES_MAX };
+	static char whole[BYTES], again[BYTES];
+	const long long first_ns = 4000000000 * APUS_SECOND_NS; /* no stored sample is as late */
+	int length = (int)(strchr(strchr(head, ' ') + 1, ' ') - head), named = 0;
+	const int time_at = length;
+	struct apus_reader *r;
+	long long since_ns;
+
+	memcpy(whole, head, (size_t)length);
+	whole[strlen("apus-position-")] = '1';
+	length += sprintf(whole + length, " %lld", first_ns);
+	for (int i = 0; i < WRITERS; i++)
+		length += sprintf(whole + length, " %08x%024x:1:%lld", i + 1, 0x102, first_ns + i);
+	length += sprintf(whole + length, " end");
+	r = open_reader("Square", stored_qos(false, true, false), whole);
+	CHECK(apus_reader_position(r, NULL, 0) == length && length > APUS_POSITION_BYTES_MAX);
+	CHECK(apus_reader_position(r, again, BYTES) == length && strcmp(whole, again) == 0);
+	length = apus_reader_position(r, again, APUS_POSITION_BYTES_MAX);
+	CHECK(length < APUS_POSITION_BYTES_MAX && (size_t)length == strlen(again));
+	since_ns = strtoll(again + time_at, NULL, 10);
+	for (const char *at = again; (at = strstr(at, ":1:")); at++, named++)
+		CHECK(strtoll(at + 3, NULL, 10) >= since_ns);
+	CHECK(named >= 4000 && since_ns == first_ns + WRITERS - named);
+	apus_reader_destroy(r);
+}
+
 /* A reader takes one of two instances. A short buffer leaves the further ranges out. */
 static void take_out_of_order(void)
 {
@@ -189,6 +218,7 @@ static void take_out_of_order(void)
 	expect_from(whole, "246");
 	expect_from(brief, "234567");
 	puts(whole);
+	name_many_writers(whole);
 }
 
 /* ---- ends ---- */

@@ -8,7 +8,7 @@ import time
 from common import equal, main, shape, wait_for
 from test_disk import HAS_15, change, on_file, printed, store_thirty
 from test_failover import DAY, holds, start
-from test_history import LATEST, built, counter, desk, follow, joining
+from test_history import LATEST, built, counter, desk, follow, joining, preloading
 from test_resume import numbers, reach, resume, stream
 from test_store import LOG, PERSISTENT, ROUTES, ask, listen, start_store
 from test_tombstones import disposes, end_with
@@ -188,18 +188,25 @@ def test_10_destination_order_by_source_drops_nothing_in_silence(rig):
     equal(numbers(reach(sub, 4).says("sample 2 of")), [1, 2, 4])
 
 
-def test_10_a_restart_of_the_store_repeats_none_of_many_writers(rig):
+def test_10_readers_of_many_writers_get_each_sample_once(rig):
+    """The last writer's source time precedes all others, and the store has restarted."""
     store = start_store(rig, "--no-sync")
     desk(rig, "jobs")
-    sub = follow(rig)
+    sub, position = follow(rig), rig.dir / "Square.position"
+    equal(sorted(numbers(resume(rig, "--count", 4400).wait())), list(range(1, 4401)))
     wait_for(lambda: len(numbers(sub)) >= 4400, "history")
+    # The position outgrows APUS_POSITION_BYTES_MAX.
+    earlier = "".join(f" {n:08x}{0x102:024x}:1:{time.time_ns() - 10**12}" for n in range(1, 3000))
+    position.write_text(position.read_text().replace(" end", earlier + " end"))
     store.stop()
     start_store(rig, "--no-sync")
-    # The store sends this behind the samples of the writers that the reader has forgotten.
     sub.child.send_signal(signal.SIGSTOP)
-    rig.publish("Square", [shape("END", 4401)], "--stores-only", qos=LOG)
+    rig.start("pub", "Square", "--qos", LOG, "--stores-only", env=preloading(rig, "slow_clock")).feed(
+        shape("END", 4401)).wait()
     sub.child.send_signal(signal.SIGCONT)
     wait_for(lambda: 4401 in numbers(sub), "last sample")
+    equal(numbers(resume(rig, "--count", 1).wait()), [4401])
+    equal(position.read_text().count(":1:"), 4401 + 2999)
     time.sleep(2)
     equal((sorted(numbers(sub.stop())), counter(sub, "lost.on_the_way")), (list(range(1, 4402)), 0))
 

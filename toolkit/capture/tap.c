@@ -410,6 +410,7 @@ static bool take_original(struct subscription *sub, struct source *s,
 	if (!s->is_of_store && s->number_offset == id.seq - sample->seq)
 		s->in_step_seq = id.seq;
 	s->number_offset = id.seq - sample->seq;
+	s->arrived_seq = id.seq;
 	if (sub->publication.qos.reliability != s->publication.qos.reliability)
 		return true;
 	/* A feed begins once any reader has matched. With overlapping partitions, that need not be its own. */
@@ -432,8 +433,11 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 	s = tap_find(t, &sample->writer);
 	if (s && s->awaits_change)
 		queue_fetch(t, s);
-	if (s)
+	if (s) {
 		s->has_sent = true;
+		s->arrived_seq = sample->seq;
+		s->arrival = apus_raw_sample_arrival(sample);
+	}
 	if (s && s->has_dialect)
 		sample = apus_raw_sample_standard(sample, s->resolved ? s->type : sub->type);
 	/* Once its own reader has begun, a plain one would bring a writer's changes ahead of their turn. */

@@ -45,6 +45,8 @@ struct source {
 	struct source *next; /**< all sources, the newest first */
 	int64_t number_offset; /**< a stream's number minus its writer's own, at the last change */
 	int64_t in_step_seq;   /**< the writer has not skipped ahead in front of this number */
+	int64_t arrived_seq; /**< the latest change that a reader has got, by its original number, */
+	enum apus_arrival arrival; /**< and how it came */
 	/* Private. */
 	struct sequencer sequencer;
 	struct recorded_origin *recorded;

@@ -27,8 +27,30 @@
 /* 1973. A smaller number is more likely a count of seconds. */
 #define NANOSECONDS_MIN INT64_C(100000000000000000)
 
-static char saved[APUS_POSITION_BYTES_MAX], present[APUS_POSITION_BYTES_MAX];
+/* No position is longer. */
+#define FILE_BYTES_MAX (128 << 20)
+
+static char *saved, *present;
+static size_t room; /* of each */
 static char real_path[PATH_MAX];
+
+/* Makes room for a position of that length, and for the writers that may yet add to it. */
+static bool reserve(struct bookmark *b, size_t length)
+{
+	const size_t bytes = 2 * length + APUS_POSITION_BYTES_MAX;
+	char *more;
+
+	if (length + APUS_POSITION_BYTES_MAX <= room)
+		return true;
+	if (!(more = realloc(saved, bytes)))
+		return false;
+	b->start.position = saved = more;
+	if (!(more = realloc(present, bytes)))
+		return false;
+	present = more;
+	room = bytes;
+	return true;
+}
 
 static int read_since(const char *text, int64_t *time_ns_out)
 {
@@ -66,7 +88,7 @@ static bool take_lock(int fd)
 /* Writes the saved position as a line. Spaces cover the rest of a longer one. */
 static bool write_line(struct bookmark *b)
 {
-	const int bytes = snprintf(present, sizeof(present), "%-*s\n",
+	const int bytes = snprintf(present, room, "%-*s\n",
 				   b->file_bytes ? (int)b->file_bytes - 1 : 0, saved);
 
 	b->file_bytes = (size_t)bytes;
@@ -114,6 +136,7 @@ static int read_file(struct bookmark *b)
 {
 	const int64_t end_ns = session_deadline(LOCK_NS);
 	struct stat status = {0};
+	size_t length;
 	int rc;
 
 	if (!*b->path)
@@ -125,17 +148,22 @@ static int read_file(struct bookmark *b)
 				b->path);
 		usleep(LOCK_PAUSE_US);
 	}
-	if (rc == EXIT_DONE && (read(b->fd, saved, sizeof(saved) - 1) != status.st_size ||
-				(off_t)strlen(saved) != status.st_size))
+	if (rc != EXIT_DONE)
+		return rc;
+	length = status.st_size < FILE_BYTES_MAX ? (size_t)status.st_size : 0;
+	if (!reserve(b, length))
+		return complain_failed("no memory");
+	saved[length] = '\0';
+	if (read(b->fd, saved, length) != status.st_size || strlen(saved) != length)
 		return complain("--resume %s: the file holds no position; choose another", b->path);
-	return rc;
+	return EXIT_DONE;
 }
 
 int bookmark_open(struct bookmark *b, const char *path, const char *since)
 {
 	int rc;
 
-	*b = (struct bookmark){path, {saved}, .fd = -1};
+	*b = (struct bookmark){path, .fd = -1};
 	rc = since ? read_since(since, &b->start.time_ns) : EXIT_DONE;
 	return rc == EXIT_DONE && path ? read_file(b) : rc;
 }
@@ -143,11 +171,17 @@ int bookmark_open(struct bookmark *b, const char *path, const char *since)
 /* A write within one page, that keeps the file's size, is whole after a kill. */
 static int save(struct bookmark *b, struct apus_reader *reader, bool syncs)
 {
-	const int length = apus_reader_position(reader, present, sizeof(present));
+	int length;
 
+	if (!b->path)
+		return EXIT_DONE;
+	length = apus_reader_position(reader, NULL, 0);
+	if (length > 0 && !reserve(b, (size_t)length))
+		return complain_failed("no memory");
+	length = apus_reader_position(reader, present, room - 1);
 	if (length < 0)
 		return complain_failed("%s", apus_last_error(length));
-	if (!b->path || (strcmp(present, saved) == 0 && (b->is_synced || !syncs)))
+	if (strcmp(present, saved) == 0 && (b->is_synced || !syncs))
 		return EXIT_DONE;
 	memcpy(saved, present, (size_t)length + 1);
 	b->is_synced = syncs || (size_t)length >= b->file_bytes || b->file_bytes > PAGE_BYTES;
@@ -164,5 +198,5 @@ int bookmark_save(struct bookmark *b, struct apus_reader *reader)
 
 int bookmark_note(struct bookmark *b, struct apus_reader *reader)
 {
-	return b->path ? save(b, reader, false) : EXIT_DONE;
+	return save(b, reader, false);
 }

@@ -119,6 +119,11 @@ static void append(struct printer *p, const char *word)
 	p->length += more;
 }
 
+static bool needs_shortening(const struct printer *p)
+{
+	return p->bytes >= APUS_POSITION_BYTES_MAX && p->length >= p->bytes;
+}
+
 static void print_head(void *printer, int64_t since_ns)
 {
 	struct printer *p = printer;
@@ -133,13 +138,14 @@ static void print_head(void *printer, int64_t since_ns)
 static void print_range(void *printer, const struct apus_feed_range *range)
 {
 	struct printer *p = printer;
-	const size_t room = p->bytes && p->bytes < APUS_POSITION_BYTES_MAX
-				    ? p->bytes
-				    : APUS_POSITION_BYTES_MAX - 1;
+	/* A program with a buffer of that size may add a newline. */
+	const size_t room = p->bytes ? p->bytes - (p->bytes == APUS_POSITION_BYTES_MAX) : SIZE_MAX;
 	const bool is_further = range->first > 1;
 	char word[WORD_BYTES];
 	uint64_t guid[2];
 
+	if (needs_shortening(p))
+		return;
 	memcpy(guid, &range->origin, sizeof(guid));
 	snprintf(word, sizeof(word), " %016" PRIx64 "%016" PRIx64 "%c%" PRId64 "%c%" PRId64,
 		 be64toh(guid[0]), be64toh(guid[1]), is_further ? '+' : ':',
@@ -149,6 +155,14 @@ static void print_range(void *printer, const struct apus_feed_range *range)
 		return;
 	p->has_ranges |= is_further;
 	append(p, word);
+}
+
+static void print(struct printer *p, struct apus_reader *reader, size_t origins_max)
+{
+	*p = (struct printer){reader->topic, p->text, p->bytes};
+	apus_dp_durable_position(reader, origins_max,
+				 &(struct apus_dp_position_visitor){print_head, print_range, p});
+	append(p, POSITION_TAIL);
 }
 
 /* ---- the public calls ---- */
@@ -175,10 +189,9 @@ int apus_reader_position(struct apus_reader *reader, char *text_out, size_t byte
 		return rc;
 	if (bytes && !text_out)
 		return apus_fail_argument();
-	p.topic = reader->topic;
-	apus_dp_durable_position(reader,
-				 &(struct apus_dp_position_visitor){print_head, print_range, &p});
-	append(&p, POSITION_TAIL);
+	print(&p, reader, SIZE_MAX);
+	if (needs_shortening(&p))
+		print(&p, reader, bytes / WORD_BYTES);
 	if (bytes && p.length >= bytes)
 		*text_out = '\0';
 	else if (bytes && p.has_ranges)

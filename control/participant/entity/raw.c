@@ -219,6 +219,12 @@ int64_t apus_raw_sample_previous(const struct apus_raw_sample *sample)
 	return sample ? ((const struct shown_sample *)sample)->whole->previous : 0;
 }
 
+enum apus_arrival apus_raw_sample_arrival(const struct apus_raw_sample *sample)
+{
+	return sample ? ((const struct shown_sample *)sample)->whole->arrival
+		      : APUS_ARRIVAL_AWAITED;
+}
+
 static bool accept_change(void *user, uint32_t payload_bytes)
 {
 	struct apus_raw_reader *r = user;

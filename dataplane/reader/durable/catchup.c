@@ -37,10 +37,15 @@ void apus_dp_catchup_match(struct apus_dp_reader_state *s)
 	catchup->seen = apus_dp_resume_new(
 		r->config.grows || !apus_dp_wants_all(r) ? FIRST_WRITERS : APUS_DP_RESUME_WRITERS,
 		false);
-	if (catchup->seen)
-		catchup->seen->is_fixed = !r->config.grows;
-	else
+	if (!catchup->seen) {
 		apus_warn("reader \"%s\" has no memory to order its writers", r->topic);
+		return;
+	}
+	catchup->seen->reader = r;
+	/* For such a reader, latest.c drops the duplicates. */
+	if (!apus_dp_wants_all(r))
+		catchup->seen->capacity_max =
+			r->config.grows ? APUS_DP_RESUME_WRITERS : FIRST_WRITERS;
 }
 
 /* ---- joining -------------------------------------------------------------------------------- */
@@ -432,7 +437,6 @@ void apus_dp_catchup_admitted(struct apus_dp_reader_state *s, const struct apus_
 	if (!is_new)
 		return;
 	catchup->progress_at = now;
-	catchup->fed_by = s->guid;
 	catchup->has_open_round |= s->durable.is_unfinished;
 	catchup->fed_time.ns = apus_seq_max(catchup->fed_time.ns, a->source_time.ns);
 }
@@ -491,25 +495,6 @@ bool apus_dp_catchup_passes_over(const struct apus_dp_reader_state *s,
 	if (w && s->durable.horizon.since.ns)
 		excuse(w, seq, w->removed);
 	return w && !count_new(w, seq, seq);
-}
-
-/* The source times of one round need not rise, within a feed or from one feed to the next. So they do not decide
- * while a store is bringing new samples. */
-bool apus_dp_catchup_has_forgotten(const struct apus_dp_reader_state *s,
-				   const struct apus_dp_arrival *a, struct apus_mono now)
-{
-	const struct apus_dp_catchup *catchup = &s->reader->durable.catchup;
-	const struct apus_sample_identity id = apus_dp_identity_of(&s->guid, a->seq, a->marks);
-	const struct apus_dp_resume_writer *w;
-
-	if (!is_of_log(s, a) || !catchup->seen->forgotten_ns ||
-	    a->source_time.ns > catchup->seen->forgotten_ns || apus_guid_is_stream(&id.guid) ||
-	    apus_guid_equal(&s->guid, &catchup->fed_by) ||
-	    (memcmp(&s->guid, &catchup->fed_by, sizeof(struct apus_prefix)) == 0 &&
-	     now.ns - catchup->progress_at.ns < SILENCE_NS))
-		return false;
-	w = apus_dp_resume_find(catchup->seen, &id.guid);
-	return !w || !w->had.count || id.seq < w->had.at[0].first;
 }
 
 bool apus_dp_catchup_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a)

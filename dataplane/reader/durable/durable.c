@@ -430,8 +430,7 @@ enum apus_dp_admit_result apus_dp_durable_admit(struct apus_dp_reader_state *s,
 	    (a->has_data || a->change & APUS_DP_DISPOSE || s->durable.is_stream) &&
 	    (keyed.key_bytes || !r->key_plan->max_bytes))
 		latest = apus_dp_latest_find(r, keyed.key, keyed.key_bytes);
-	if (is_stored && (is_removed ? apus_dp_catchup_passes_over(s, a)
-				     : apus_dp_catchup_has_forgotten(s, a, now))) {
+	if (is_stored && is_removed && apus_dp_catchup_passes_over(s, a)) {
 		*out = (struct apus_dp_admission){.result = apus_dp_durable_drop(r)};
 		return out->result;
 	}

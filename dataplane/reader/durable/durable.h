@@ -213,9 +213,6 @@ bool apus_dp_catchup_is_removed(const struct apus_dp_reader_state *s,
 /** True if the reader is to drop such a change of a store without a report. */
 bool apus_dp_catchup_passes_over(const struct apus_dp_reader_state *s,
 				 const struct apus_dp_arrival *a);
-/** True for a stored change that is as old as those of the origins which have made room in the table. */
-bool apus_dp_catchup_has_forgotten(const struct apus_dp_reader_state *s,
-				   const struct apus_dp_arrival *a, struct apus_mono now);
 /** True for a logged change that a KEEP_ALL reader has not had, unless the store leaves it to its writer. */
 bool apus_dp_catchup_lacks(const struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 /** Counts a change that latest.c drops as lost, unless the reader has had it or will get it.
@@ -278,6 +275,9 @@ void apus_dp_doubts_report_unsent(struct apus_dp_reader *r, struct apus_mono now
 
 /** The sink has got a change, which is not to be acknowledged yet. */
 void apus_dp_deferred_note(struct apus_dp_reader_state *s, apus_seq seq);
+/** See apus_raw_sample_arrival(). Call it once for each change that is offered to the sink. */
+enum apus_arrival apus_dp_deferred_arrival(struct apus_dp_reader_state *s,
+					   const struct apus_dp_arrival *a, struct apus_mono now);
 /** Acknowledges the cells of a ring in front of those changes. */
 void apus_dp_deferred_give(struct apus_dp_reader_state *s);
 /** See apus_raw_reader_mark() and apus_raw_reader_acknowledge(). */

@@ -53,9 +53,7 @@ static bool is_hole(const struct apus_dp_reader *r, const struct apus_dp_resume_
 	/* A selective reader cannot tell which numbers a live writer has left out for it. */
 	return catchup->has_open_round ||
 	       (!apus_dp_reader_is_selective(r) &&
-		(w->had.count ||
-		 (catchup->fed_time.ns &&
-		  time_ns > apus_seq_max(catchup->fed_time.ns, catchup->seen->since_ns))));
+		(w->had.count || (catchup->fed_time.ns && time_ns > catchup->fed_time.ns)));
 }
 
 /* A repair may name a stream's range again, so resume.c must know that it has been counted. */

@@ -13,6 +13,7 @@
 #define RECENT 4096
 /* A full table forgets this part of its origins at once, because that moves all the others. */
 #define FORGOTTEN_PART 64
+#define FORGOTTEN_MAX  64
 
 struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity, bool compares)
 {
@@ -22,6 +23,7 @@ struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity, bool compares)
 	if (!p)
 		return NULL;
 	p->capacity = capacity;
+	p->capacity_max = APUS_DP_RESUME_WRITERS_MAX;
 	p->since_ns = INT64_MIN;
 	p->is_announced = true;
 	p->writers = calloc(capacity, sizeof(*p->writers));
@@ -44,7 +46,7 @@ void apus_dp_resume_free(struct apus_dp_resume *p)
 }
 
 /* The place in the index that has an origin, or is free for it. */
-static uint16_t *place_of(const struct apus_dp_resume *p, const struct apus_guid *guid)
+static uint32_t *place_of(const struct apus_dp_resume *p, const struct apus_guid *guid)
 {
 	const uint32_t mask = 2 * p->capacity - 1;
 	uint32_t i = (uint32_t)XXH3_64bits(guid, sizeof(*guid)) & mask;
@@ -58,7 +60,7 @@ static void build_index(struct apus_dp_resume *p)
 {
 	memset(p->index, 0, 2 * (size_t)p->capacity * sizeof(*p->index));
 	for (uint32_t i = 0; i < p->count; i++)
-		*place_of(p, &p->writers[i].guid) = (uint16_t)(i + 1);
+		*place_of(p, &p->writers[i].guid) = i + 1;
 }
 
 struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,
@@ -71,7 +73,7 @@ struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,
 
 static bool grow(struct apus_dp_resume *p)
 {
-	uint16_t *index = !p->is_fixed && p->capacity < APUS_DP_RESUME_WRITERS
+	uint32_t *index = p->capacity < p->capacity_max
 				  ? calloc(4 * (size_t)p->capacity, sizeof(*index))
 				  : NULL;
 	struct apus_dp_resume_writer *more =
@@ -90,7 +92,7 @@ static bool grow(struct apus_dp_resume *p)
 /* The latest source time among the `count` origins with the oldest samples. */
 static int64_t oldest_time(const struct apus_dp_resume *p, uint32_t count)
 {
-	int64_t times[APUS_DP_RESUME_WRITERS / FORGOTTEN_PART + 1] = {0};
+	int64_t times[FORGOTTEN_MAX + 1] = {0};
 
 	for (uint32_t i = 0; i < p->count; i++) {
 		uint32_t at = i < count ? i : count;
@@ -104,10 +106,16 @@ static int64_t oldest_time(const struct apus_dp_resume *p, uint32_t count)
 
 static void forget_oldest(struct apus_dp_resume *p)
 {
-	const uint32_t count = (p->count + FORGOTTEN_PART - 1) / FORGOTTEN_PART;
+	const uint32_t count = (uint32_t)apus_seq_min(
+		(p->count + FORGOTTEN_PART - 1) / FORGOTTEN_PART, FORGOTTEN_MAX);
 	const int64_t time_ns = oldest_time(p, count);
 	uint32_t kept = 0;
 
+	if (p->reader && p->capacity_max == APUS_DP_RESUME_WRITERS_MAX)
+		apus_warn_once(
+			&p->has_warned_full,
+			"reader \"%s\" has no room for more than %u writers, so samples as old as the earliest may be dropped or come twice; let the writers share a stream",
+			p->reader->topic, p->count);
 	for (uint32_t i = 0; i < p->count; i++) {
 		struct apus_dp_resume_writer *w = &p->writers[i];
 
@@ -135,7 +143,7 @@ struct apus_dp_resume_writer *apus_dp_resume_find_or_add(struct apus_dp_resume *
 		forget_oldest(p);
 	w = &p->writers[p->count++];
 	*w = (struct apus_dp_resume_writer){.guid = *guid, .time_ns = INT64_MIN};
-	*place_of(p, guid) = (uint16_t)p->count;
+	*place_of(p, guid) = p->count;
 	return w;
 }
 
@@ -149,6 +157,52 @@ bool apus_dp_resume_lacks(const struct apus_dp_resume *p,
 }
 
 /* ---- positions ------------------------------------------------------------------------------ */
+
+static size_t count_from(const struct apus_dp_resume *p, int64_t time_ns)
+{
+	size_t count = 0;
+
+	for (uint32_t i = 0; i < p->count; i++)
+		count += p->writers[i].time_ns >= time_ns;
+	return count;
+}
+
+int64_t apus_dp_resume_time_of_latest(const struct apus_dp_resume *p, size_t count)
+{
+	int64_t low = INT64_MAX, high = INT64_MIN;
+	size_t reached = 0;
+
+	if (p->count <= count)
+		return INT64_MIN;
+	for (uint32_t i = 0; i < p->count; i++) {
+		low = apus_seq_min(low, p->writers[i].time_ns);
+		high = apus_seq_max(high, p->writers[i].time_ns);
+	}
+	for (high += high < INT64_MAX;
+	     low < high && low + 1 < high && reached + FORGOTTEN_MAX < count;) {
+		const int64_t middle = low + (int64_t)(((uint64_t)high - (uint64_t)low) / 2);
+		const size_t later = count_from(p, middle);
+
+		if (later > count) {
+			low = middle;
+		} else {
+			high = middle;
+			reached = later;
+		}
+	}
+	return high;
+}
+
+int64_t apus_dp_resume_untaken_time(const struct apus_dp_resume *p)
+{
+	const struct apus_dp_history *h = &p->reader->inbox.history;
+	int64_t time_ns = INT64_MAX;
+
+	for (uint32_t idx = h->first; idx != APUS_DP_NONE; idx = h->entries[idx].next)
+		if (h->entries[idx].record.source_time.ns != APUS_WALL_NONE.ns)
+			time_ns = apus_seq_min(time_ns, h->entries[idx].record.source_time.ns);
+	return time_ns;
+}
 
 /* A number that never entered the history was not taken, and a wider filter may yet want it. */
 static void visit_further(const struct apus_dp_resume_writer *w, apus_seq after, apus_seq last,
@@ -180,7 +234,8 @@ static void scan_history(struct apus_dp_resume *p, apus_dp_taken_fn *visit, void
 	}
 }
 
-void apus_dp_resume_visit_taken(struct apus_dp_resume *p, apus_dp_taken_fn *visit, void *user)
+void apus_dp_resume_visit_taken(struct apus_dp_resume *p, int64_t from_ns, apus_dp_taken_fn *visit,
+				void *user)
 {
 	struct apus_dp_resume_writer *const end = p->writers + p->count;
 
@@ -188,7 +243,7 @@ void apus_dp_resume_visit_taken(struct apus_dp_resume *p, apus_dp_taken_fn *visi
 		w->taken = w->last;
 	scan_history(p, NULL, NULL);
 	for (const struct apus_dp_resume_writer *w = p->writers; w < end; w++)
-		if (w->taken)
+		if (w->taken && w->time_ns >= from_ns)
 			visit(user, &(struct apus_feed_range){w->guid, 1, w->taken, w->time_ns});
 	scan_history(p, visit, user);
 	for (const struct apus_dp_resume_writer *w = p->writers; w < end; w++) {

@@ -113,8 +113,8 @@ static void note_lack(struct apus_dp_resume *p, struct apus_dp_reader_state *s,
 {
 	uint32_t lacking = 0;
 
-	for (uint32_t i = 0; i < p->count; i++)
-		if (p->writers[i].time_ns > w->time_ns)
+	for (uint32_t i = p->count; i > 0; i--)
+		if (p->writers[i - 1].time_ns > w->time_ns)
 			return;
 	s->durable.source.lacks_position = true;
 	APUS_DP_EACH_WRITER (other, s->reader)

@@ -24,11 +24,10 @@
 #include "base/shared/ranges.h"
 #include "dataplane/reader/durable/durable.h"
 
-/** A further origin replaces those with the oldest samples, and `since_ns` moves behind those samples. */
+/** A table has room for so many origins from the start if the reader resumes, or has KEEP_ALL and declared limits. */
 #define APUS_DP_RESUME_WRITERS 4096
-
-_Static_assert(APUS_DP_RESUME_WRITERS * 75 + 80 < APUS_POSITION_BYTES_MAX,
-	       "a position has them all");
+/** It grows up to so many. A further origin replaces those with the oldest samples, and `since_ns` moves behind those. */
+#define APUS_DP_RESUME_WRITERS_MAX (1U << 20)
 
 #define APUS_DP_ORIGIN_RANGES 4
 
@@ -92,13 +91,13 @@ struct apus_dp_resume {
 	bool is_deserted; /* a stream's writer has left, and no writer has offered a change since */
 	bool has_blocked; /* some source may be blocked */
 	bool has_warned;  /* of samples that came too late */
-	bool is_fixed;    /* the table does not grow */
-	struct apus_mono gap_since;    /* live changes are refused; 0: they are not */
-	struct apus_mono sequel_since; /* the same for screen_sequel() */
-	struct apus_mono opened_at;    /* since when the stores have had time to bring a feed */
-	struct apus_mono asked_at;     /* when the request got its number */
-	struct apus_mono needed_at;    /* when the reader last needed a store */
-	struct apus_mono changed_at;   /* when a source last came or went */
+	bool has_warned_full, has_warned_short; /* of the table, and of a position's buffer */
+	struct apus_mono gap_since;             /* live changes are refused; 0: they are not */
+	struct apus_mono sequel_since;          /* the same for screen_sequel() */
+	struct apus_mono opened_at;  /* since when the stores have had time to bring a feed */
+	struct apus_mono asked_at;   /* when the request got its number */
+	struct apus_mono needed_at;  /* when the reader last needed a store */
+	struct apus_mono changed_at; /* when a source last came or went */
 	int64_t since_ns; /* each origin starts with its first change from this source time on */
 	int64_t forgotten_ns; /* the latest source time of an origin that has made room */
 	struct apus_sample_identity doubted;  /* the last gap of unknown size that was reported */
@@ -106,9 +105,10 @@ struct apus_dp_resume {
 	struct apus_sample_identity conflict; /* a writer and a number to tell it of; seq 0: none */
 	int64_t events; /* counts those that the origins note, to give their order */
 	uint32_t count, capacity;
-	uint32_t found; /* the index that the last search gave */
+	uint32_t capacity_max; /* lower only where a forgotten origin costs no sample */
+	uint32_t found;        /* the index that the last search gave */
 	struct apus_dp_resume_writer *writers;
-	uint16_t *index; /* by hash, of twice the capacity: a place in `writers` plus 1; 0: free */
+	uint32_t *index; /* by hash, of twice the capacity: a place in `writers` plus 1; 0: free */
 	uint64_t recent[]; /* origins.c */
 };
 
@@ -132,8 +132,14 @@ struct apus_dp_resume_writer *apus_dp_resume_find_or_add(struct apus_dp_resume *
 bool apus_dp_resume_lacks(const struct apus_dp_resume *p,
 			  const struct apus_dp_resume_writer *except);
 typedef void apus_dp_taken_fn(void *user, const struct apus_feed_range *taken);
-/** Visits what the application has taken: each origin's range from 1, and then the further ranges. */
-void apus_dp_resume_visit_taken(struct apus_dp_resume *p, apus_dp_taken_fn *visit, void *user);
+/** The lowest source time, or nearly, that at most so many origins reach; INT64_MIN if there are no more. */
+int64_t apus_dp_resume_time_of_latest(const struct apus_dp_resume *p, size_t count);
+/** The earliest source time that the application has yet to take; INT64_MAX if there is none. */
+int64_t apus_dp_resume_untaken_time(const struct apus_dp_resume *p);
+/** Visits what the application has taken: the range from 1 of each origin that reaches a source time, and then
+ *  the further ranges. */
+void apus_dp_resume_visit_taken(struct apus_dp_resume *p, int64_t from_ns, apus_dp_taken_fn *visit,
+				void *user);
 /** Reports a stream's writer whose change differs from an earlier one with that number. */
 void apus_dp_resume_compare(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 

@@ -83,6 +83,9 @@ struct apus_dp_durable_match {
 			uint64_t marked, unmarked;
 			struct apus_mono asserted_at;
 			int64_t lease_ns;
+			/* The changes have been about equally late since then; 0: not known. */
+			struct apus_mono steady_since;
+			uint64_t lag_ns;
 			bool is_rejected;
 		};
 	};
@@ -95,7 +98,6 @@ struct apus_dp_catchup {
 	struct apus_mono progress_at; /* the reader's creation, or a store's latest new sample */
 	struct apus_mono held_at, reviewed_at; /* the start of the wait, and its last review */
 	struct apus_wall fed_time; /* the latest source time of a stored sample; 0: none has come */
-	struct apus_guid fed_by;   /* the feed that has brought the last new sample */
 	struct apus_mono drained_at; /* the latest offer from a backlog that did not have to wait */
 	bool is_ending;              /* the reader is being deleted */
 	bool is_holding;     /* apus_dp_catchup_review() is due, and live writers may wait for it */

@@ -364,6 +364,8 @@ void apus_dp_reader_heartbeat(struct apus_dp_reader_state *state,
 		apus_dp_reader_check_invariants(state);
 	if (!w->heartbeat_seen && state->resumed.next)
 		check_resumption(state, heartbeat);
+	if (!w->heartbeat_seen && state->reader->defers_acks)
+		state->durable.steady_since = now;
 	if (!w->heartbeat_seen)
 		state->net.shared_after = heartbeat->last;
 	if ((ask_at = apus_dp_window_heartbeat(w, heartbeat->first, heartbeat->last, now)).ns) {

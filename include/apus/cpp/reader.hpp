@@ -193,7 +193,8 @@ public:
 				return Error(length);
 			const bool fits = static_cast<size_t>(length) <= text.size();
 
-			text.resize(static_cast<size_t>(length));
+			/* A position that has grown meanwhile must fit too. */
+			text.resize(static_cast<size_t>(length) * (fits ? 1 : 2));
 			if (fits)
 				return text;
 		}

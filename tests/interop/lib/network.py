@@ -101,6 +101,12 @@ class Network(World):
     def lose(self, host, percent):
         self._filter(host, "input", f"meta l4proto udp numgen random mod 100 < {percent} drop")
 
+    def drop_from(self, host, address):
+        self._filter(host, "input", f"ip saddr {address} drop")
+
+    def drop_nothing(self, host):
+        self.on(host, "nft", "delete", "table", "inet", "apus")
+
     def drop_multicast(self, host):
         self._filter(host, "input", "ip daddr 224.0.0.0/4 drop")
 

@@ -40,12 +40,14 @@ if fastdds.found()
     dependencies: [fastdds, threads])
 endif
 
-# Peers with their vendors' own defaults, for cases_migration.py.
+# Peers with their vendors' own defaults, for cases_migration.py and cases_store.py.
 if cyclone.found() and idlc.found()
   track_idl = custom_target('track-idl', input: 'track.idl', output: ['track.c', 'track.h'],
     command: [idlc, '-t', '-x', 'appendable', '-o', '@OUTDIR@', '@INPUT@'])
-  executable('track-cyclone', 'track_cyclone.c', track_idl[1], dependencies: cyclone,
-    link_with: static_library('track-type', track_idl, dependencies: cyclone, c_args: '-w'))
+  track_type = static_library('track-type', track_idl, dependencies: cyclone, c_args: '-w')
+  foreach name : ['track', 'stored']
+    executable(name + '-cyclone', name + '_cyclone.c', track_idl[1], dependencies: cyclone, link_with: track_type)
+  endforeach
 endif
 if fastdds.found()
   executable('note-fastdds', 'note_fastdds.cc', dependencies: [fastdds, threads])
