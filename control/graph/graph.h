@@ -192,8 +192,8 @@ struct apus_ctl_local {
 /** Why a local endpoint stands in the dirty list (bits). */
 #define APUS_CTL_DIRTY_MATCHES 1u /**< matches, their addresses or filters: publish */
 #define APUS_CTL_DIRTY_STATUS  2u /**< incompatible QoS, inconsistent topic */
-/** Writers: nothing is new but the filters of readers that stay, or which readers of this process are still there.
- *  The data plane can do without this for a while: see apus_ctl_publisher_turn_at(). */
+/** Writers: nothing is new but the filters of readers that stay, which readers of this process are still there, or
+ *  which readers have accepted their shared memory. The data plane can do without this for a while: see apus_ctl_publisher_turn_at(). */
 #define APUS_CTL_DIRTY_FILTERS 4u
 /** Readers: only the matches with the writers of apus_ctl_graph_take_changed() have changed. */
 #define APUS_CTL_DIRTY_WRITERS 8u

@@ -141,6 +141,7 @@ struct apus_reader {
 	struct apus_participant *participant;
 	struct apus_ctl_endpoint *endpoint;
 	struct apus_dp_idle_matches idle;
+	struct apus_dp_watch first_use;     /* tells control when `is_unused` ends */
 	struct apus_subscriber *subscriber; /* NULL: a group of its own */
 	struct apus_reader *next, **link;
 	struct apus_ctl_watch_list *watch;      /* NULL: it has none */
@@ -229,7 +230,7 @@ static APUS_ALWAYS_INLINE void apus_dp_writer_turn(const struct apus_writer *w)
 /** True while the reader's shared-memory matches may stay idle. Any thread. */
 static inline bool apus_dp_reader_is_unused(const struct apus_reader *r)
 {
-	/* Relaxed: control looks again after the acquire that pairs with reader_used(). */
+	/* Relaxed: control looks again after it has collected `first_use`. */
 	return atomic_load_explicit(&r->is_unused, memory_order_relaxed);
 }
 
@@ -239,8 +240,9 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_show(struct apus_reader *r)
 	apus_dp_reader_fetch_left(r->dp);
 	if (APUS_LIKELY(!apus_dp_reader_is_unused(r)))
 		return;
-	/* Relaxed: the release in reader_used() publishes it. */
+	/* Relaxed: firing the watch publishes it. */
 	atomic_store_explicit(&r->is_unused, false, memory_order_relaxed);
+	apus_dp_watch_fire(&r->first_use);
 	r->worker->config.reader_used(r->worker->config.control_user);
 }
 

@@ -143,6 +143,8 @@ static void unregister_reader(struct apus_reader *r)
 {
 	apus_dp_worker_take_turn(r->worker);
 	apus_dp_worker_remove_reader(r->worker, r->dp);
+	if (r->first_use.target)
+		apus_dp_target_forget(r->first_use.target, &r->first_use);
 	apus_dp_worker_end_turn(r->worker);
 }
 

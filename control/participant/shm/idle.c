@@ -131,19 +131,16 @@ void apus_ctl_domain_shm_reader_used(void *user)
 {
 	struct apus_participant *p = user;
 
-	/* Release: pairs with the acquire below; control finds the reader in use. */
-	if (!atomic_exchange_explicit(&p->shm->has_used_readers, true, memory_order_release))
-		apus_dp_worker_wake(p->control);
+	apus_dp_worker_wake(p->control);
 }
 
 void apus_ctl_shm_start_used_readers(struct apus_participant *p)
 {
-	/* Acquire: pairs with the release above. */
-	if (!atomic_exchange_explicit(&p->shm->has_used_readers, false, memory_order_acquire))
-		return;
-	for (struct apus_reader *r = p->readers; r; r = r->next)
-		if (!apus_dp_reader_is_unused(r))
-			apus_ctl_shm_start_endpoint(p, r->endpoint);
+	const struct apus_dp_watch *watch;
+
+	apus_dp_target_collect(&p->shm->used_readers);
+	while ((watch = apus_dp_target_next(&p->shm->used_readers)))
+		apus_ctl_shm_start_endpoint(p, ((struct apus_reader *)watch->owner)->endpoint);
 }
 
 static void before_first_write(struct apus_writer *w)
@@ -246,6 +243,8 @@ void apus_ctl_domain_shm_allow_idle(const struct apus_participant *p, struct apu
 		return;
 	if (reader) {
 		reader->idle.is_allowed = true;
+		reader->first_use.target = &p->shm->used_readers;
+		reader->first_use.owner = reader;
 		/* Relaxed: no other thread knows the reader yet. */
 		atomic_store_explicit(&reader->is_unused, true, memory_order_relaxed);
 		return;

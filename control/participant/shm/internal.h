@@ -210,8 +210,8 @@ struct apus_ctl_shm {
 	struct apus_budget *budget; /* pays for routes; NULL: shm.matches is declared */
 	bool for_group;             /* other users may connect */
 	bool fell_back;             /* a match went to the network, and no NONE could be sent */
-	_Atomic bool has_used_readers;
-	struct apus_mono scan_due;  /* the routes are not all visited again before this */
+	struct apus_dp_target used_readers; /* by their `first_use`; it has no descriptor */
+	struct apus_mono scan_due;          /* the routes are not all visited again before this */
 	struct apus_mono peers_due; /* no peer needs serving before this; 0 after a change */
 	struct apus_ctl_shm_unanswered unanswered;
 	uint64_t offers;

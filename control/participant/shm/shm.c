@@ -318,7 +318,7 @@ static bool connect_signals(struct apus_participant *p, struct apus_ctl_shm_rout
 	 * is enough while the application does not ask for the count. */
 	if (!r->is_early || apus_ctl_shm_is_shown(r->owner) ||
 	    !apus_dp_writer_may_be_refused(r->owner->dp))
-		mark_dirty(p, r);
+		apus_ctl_graph_mark_dirty(p->graph, r->owner->endpoint, APUS_CTL_DIRTY_FILTERS);
 	if (r->is_early) {
 		apus_dp_shm_out_wake(&r->out); /* earlier signals have gone nowhere */
 		apus_dp_worker_notify(r->owner->worker);
@@ -845,9 +845,8 @@ struct apus_mono apus_ctl_domain_shm_turn(struct apus_participant *p, struct apu
 	if (!apus_mono_before(now, s->peers_due))
 		serve_peers(p, now);
 	next = apus_mono_min(apus_mono_min(next, s->peers_due), apus_ctl_shm_warn_if_due(p, now));
-	/* Relaxed: the thread that sets the flag then wakes this one. */
 	if (s->route_count >= PACED_ROUTES && !s->ended_routes &&
-	    !atomic_load_explicit(&s->has_used_readers, memory_order_relaxed) &&
+	    !apus_dp_target_is_pending(&s->used_readers) &&
 	    now.ns < s->scan_due.ns + QUIET_PAUSE_NS)
 		return apus_mono_min(next, apus_mono_add(s->scan_due, QUIET_PAUSE_NS));
 	if (s->route_count >= PACED_ROUTES && apus_mono_before(now, s->scan_due))
