@@ -26,13 +26,19 @@ int apus_publisher_end_coherent(struct apus_publisher *publisher)
 	if (!apus_dp_alive(publisher->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);
-	rc = apus_dp_publisher_end(&publisher->dp, publisher->worker, apus_wall_now(),
-				   apus_mono_now());
+	rc = apus_dp_publisher_end(&publisher->dp, apus_wall_now(), apus_mono_now());
 	apus_dp_worker_end_turn(publisher->worker);
 	if (rc == APUS_EINVAL)
 		return apus_fail(
 			rc, "no coherent set is open; call apus_publisher_begin_coherent() first");
 	return rc;
+}
+
+static void flush_rings(const struct apus_publisher *publisher)
+{
+	for (const struct apus_dp_writer *w = publisher->dp.writers; w; w = w->member.next)
+		if (w->ring)
+			apus_dp_write_ring_flush(publisher->worker, w->ring);
 }
 
 int apus_publisher_suspend(struct apus_publisher *publisher)
@@ -44,7 +50,7 @@ int apus_publisher_suspend(struct apus_publisher *publisher)
 	if (!apus_dp_alive(publisher->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);
-	apus_dp_write_rings_flush(publisher->worker);
+	flush_rings(publisher);
 	rc = apus_dp_publisher_suspend(&publisher->dp, publisher->worker);
 	apus_dp_worker_end_turn(publisher->worker);
 	return rc;
@@ -59,8 +65,8 @@ int apus_publisher_resume(struct apus_publisher *publisher)
 	if (!apus_dp_alive(publisher->fork_count))
 		return APUS_ECLOSED;
 	apus_dp_worker_take_turn(publisher->worker);
-	apus_dp_write_rings_flush(publisher->worker);
-	rc = apus_dp_publisher_resume(&publisher->dp, publisher->worker, apus_mono_now());
+	flush_rings(publisher);
+	rc = apus_dp_publisher_resume(&publisher->dp, apus_mono_now());
 	apus_dp_worker_end_turn(publisher->worker);
 	if (rc == APUS_EINVAL)
 		return apus_fail(

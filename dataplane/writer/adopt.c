@@ -265,6 +265,7 @@ int apus_dp_worker_add_writer(struct apus_dp_worker *worker, struct apus_dp_writ
 	if (apus_dp_worker_is_full(worker))
 		return APUS_ELIMIT;
 	apus_dp_registry_add(&worker->writers, writer->eid, writer);
+	apus_dp_publisher_add(writer);
 	writer->port.link.news = &worker->news_writers;
 	apus_dp_news_add(&writer->port.link);
 	apus_dp_writer_enlist(writer, apus_mono_now());

@@ -10,6 +10,7 @@
  */
 #include "dataplane/writer/group.h"
 #include "dataplane/core/context.h"
+#include "base/list.h"
 #include "dataplane/writer/internal.h"
 #include "dataplane/writer/order.h"
 
@@ -105,8 +106,8 @@ int apus_dp_publisher_begin(struct apus_dp_publisher *g)
 	return 0;
 }
 
-int apus_dp_publisher_end(struct apus_dp_publisher *g, struct apus_dp_worker *worker,
-			  struct apus_wall source, struct apus_mono now)
+int apus_dp_publisher_end(struct apus_dp_publisher *g, struct apus_wall source,
+			  struct apus_mono now)
 {
 	apus_seq first = g->set_first;
 
@@ -115,26 +116,39 @@ int apus_dp_publisher_end(struct apus_dp_publisher *g, struct apus_dp_worker *wo
 	if (--g->coherent_depth)
 		return 0;
 	g->set_first = 0;
-	for (uint32_t i = 0; i < worker->writers.count; i++) {
-		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
-
-		if (w->config.publisher == g && (w->sets.first || first))
+	for (struct apus_dp_writer *w = g->writers; w; w = w->member.next)
+		if (w->sets.first || first)
 			end_set(w, first, source, now);
-	}
 	return 0;
+}
+
+/* --- members --------------------------------------------------------------------------------------- */
+
+void apus_dp_publisher_add(struct apus_dp_writer *w)
+{
+	struct apus_dp_publisher *g = w->config.publisher;
+
+	if (!g)
+		return;
+	APUS_DLIST_PUSH(*(g->writers ? g->writers_end : &g->writers), w, member.next, member.link);
+	g->writers_end = &w->member.next;
+}
+
+void apus_dp_publisher_remove(struct apus_dp_writer *w)
+{
+	if (!w->config.publisher)
+		return;
+	APUS_DLIST_REMOVE(w, member.next, member.link);
+	if (!w->member.next)
+		w->config.publisher->writers_end = w->member.link;
 }
 
 /* --- suspension ------------------------------------------------------------------------------------ */
 
 /* The writers' plans follow the suspension, and what they hold leaves at its end. */
-static void tell_writers(const struct apus_dp_publisher *g, struct apus_dp_worker *worker,
-			 struct apus_mono now)
+static void tell_writers(const struct apus_dp_publisher *g, struct apus_mono now)
 {
-	for (uint32_t i = 0; i < worker->writers.count; i++) {
-		struct apus_dp_writer *w = worker->writers.at[i].endpoint;
-
-		if (w->config.publisher != g)
-			continue;
+	for (struct apus_dp_writer *w = g->writers; w; w = w->member.next) {
 		apus_dp_writer_replan(w);
 		if (!g->suspended)
 			apus_dp_writer_serve(w, now);
@@ -146,16 +160,15 @@ int apus_dp_publisher_suspend(struct apus_dp_publisher *g, struct apus_dp_worker
 	if (g->suspended == UINT32_MAX)
 		return APUS_ELIMIT;
 	if (g->suspended++ == 0)
-		tell_writers(g, worker, worker->clock.told);
+		tell_writers(g, worker->clock.told);
 	return 0;
 }
 
-int apus_dp_publisher_resume(struct apus_dp_publisher *g, struct apus_dp_worker *worker,
-			     struct apus_mono now)
+int apus_dp_publisher_resume(struct apus_dp_publisher *g, struct apus_mono now)
 {
 	if (g->suspended == 0)
 		return APUS_EINVAL;
 	if (--g->suspended == 0)
-		tell_writers(g, worker, now);
+		tell_writers(g, now);
 	return 0;
 }

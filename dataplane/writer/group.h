@@ -22,6 +22,8 @@ struct apus_dp_publisher {
 	apus_seq
 		set_first; /* group number the present set begins with; 0 = nothing written in it */
 	uint32_t suspended; /* suspend calls not resumed yet */
+	struct apus_dp_writer *writers,
+		**writers_end; /* oldest first; the end is valid if there is one */
 	/* See order.h. */
 	struct {
 		struct apus_dp_writer *first; /* of the writers that have had an ordered reader */
@@ -39,17 +41,20 @@ static inline bool apus_dp_publisher_counts(const struct apus_dp_publisher *g)
 	return g->access_scope == APUS_SCOPE_GROUP && (g->coherent_access || g->ordered_access);
 }
 
+/** Adds a writer to its publisher's list, or removes it. Both accept a writer without a publisher. */
+void apus_dp_publisher_add(struct apus_dp_writer *w);
+void apus_dp_publisher_remove(struct apus_dp_writer *w);
+
 /** Begins a coherent set of the publisher's writers; calls nest. Returns 0, APUS_EQOS (it offers none),
  *  APUS_ELIMIT. This and what follows: under the worker's turn. */
 int apus_dp_publisher_begin(struct apus_dp_publisher *publisher);
 /** Ends one; with the outermost the set is complete. Returns 0, APUS_EINVAL (none is begun). */
-int apus_dp_publisher_end(struct apus_dp_publisher *publisher, struct apus_dp_worker *worker,
-			  struct apus_wall source, struct apus_mono now);
+int apus_dp_publisher_end(struct apus_dp_publisher *publisher, struct apus_wall source,
+			  struct apus_mono now);
 /** The publisher's writers hold everything from now on; calls nest. Returns 0, APUS_ELIMIT. */
 int apus_dp_publisher_suspend(struct apus_dp_publisher *publisher, struct apus_dp_worker *worker);
 /** Ends one suspension; with the outermost what is held leaves. Returns 0, APUS_EINVAL (none). */
-int apus_dp_publisher_resume(struct apus_dp_publisher *publisher, struct apus_dp_worker *worker,
-			     struct apus_mono now);
+int apus_dp_publisher_resume(struct apus_dp_publisher *publisher, struct apus_mono now);
 
 /** What the public handle points to; control/participant/ creates it. */
 struct apus_publisher {

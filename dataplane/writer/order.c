@@ -129,12 +129,9 @@ void apus_dp_order_serve_others(struct apus_dp_writer *w, struct apus_mono now)
 
 	if (!g || !g->ordered_access || !apus_dp_publisher_counts(g))
 		return;
-	for (uint32_t i = 0; i < w->worker->writers.count; i++) {
-		struct apus_dp_writer *other = w->worker->writers.at[i].endpoint;
-
-		if (other->config.publisher == g && other->seq.handed < other->seq.last)
+	for (struct apus_dp_writer *other = g->writers; other; other = other->member.next)
+		if (other->seq.handed < other->seq.last)
 			apus_dp_writer_serve(other, now);
-	}
 }
 
 void apus_dp_order_leave(struct apus_dp_writer *w, struct apus_mono now)

@@ -9,6 +9,8 @@
 #include "control/participant/shm/internal.h"
 #include "tests/api/support/tick_type.h"
 
+#include <apus/group.h>
+
 #define TOPIC "Many"
 #define MANY  (APUS_CTL_PARTIAL_MIN + 16)
 #define STEPS 40
@@ -214,12 +216,46 @@ static void liveliness_follows_the_shortest_lease_that_is_left(void **state)
 	route_close(&pair);
 }
 
+/* A publisher's list must survive the loss of its first, last and middle writers. */
+static void a_publisher_holds_and_releases_the_writers_that_are_left(void **state)
+{
+	struct apus_writer_options o = {.size = sizeof(o), .topic = TOPIC, .type = &tick_types[0]};
+	const struct apus_reader_options ro = {
+		.size = sizeof(ro), .topic = TOPIC, .type = &tick_types[0]};
+	struct tick tick;
+
+	(void)state;
+	route_open(&pair, ROUTE_SAME, 10, NULL);
+	assert_int_equal(apus_publisher_create(pair.w, NULL, &o.publisher), 0);
+	assert_int_equal(apus_reader_new(pair.r, &ro, &reader), 0);
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(apus_writer_new(pair.w, &o, &writers[i]), 0);
+	for (int step = 0; step < 9; step++) {
+		struct apus_writer **replaced = &writers[step * step / 2 % 3];
+
+		apus_writer_destroy(*replaced);
+		assert_int_equal(apus_writer_new(pair.w, &o, replaced), 0);
+		route_match(&pair, *replaced, 1, reader, 3);
+		while (apus_take_next(reader, &tick, NULL, NULL) > 0)
+			continue;
+		for (int i = 0; i < 3; i++) {
+			assert_int_equal(apus_publisher_suspend(o.publisher), 0);
+			write_next(writers[i]);
+			assert_int_equal(apus_take_next(reader, &tick, NULL, NULL), 0);
+			assert_int_equal(apus_publisher_resume(o.publisher), 0);
+			expect_latest(reader);
+		}
+	}
+	route_close(&pair);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_writer_costs_one_match),
 		cmocka_unit_test(so_does_one_of_a_filtered_reader),
 		cmocka_unit_test(a_reader_costs_one_route),
+		cmocka_unit_test(a_publisher_holds_and_releases_the_writers_that_are_left),
 		cmocka_unit_test(liveliness_follows_the_shortest_lease_that_is_left),
 	};
 

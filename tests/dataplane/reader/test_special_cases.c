@@ -782,8 +782,7 @@ static void a_ring_goes_on_behind_a_set_that_has_waited(void **state)
 	apus_dp_worker_end_turn(p.a.worker);
 	assert_int_equal(wire_write(&p, &e, "RED", 1, APUS_ALIVE), 0);
 	apus_dp_worker_take_turn(p.a.worker);
-	assert_int_equal(
-		apus_dp_publisher_end(&publisher, p.a.worker, (struct apus_wall){5}, p.now), 0);
+	assert_int_equal(apus_dp_publisher_end(&publisher, (struct apus_wall){5}, p.now), 0);
 	apus_dp_worker_end_turn(p.a.worker);
 	assert_int_equal(wire_write(&p, &e, "RED", 2, APUS_ALIVE), 0);
 	run(1);

@@ -234,7 +234,7 @@ static void test_full_history_sends(void **state)
 /* Suspended, a writer holds everything, whatever its batch says; suspensions nest. */
 static void test_suspension(void **state)
 {
-	struct apus_dp_publisher publisher = {0};
+	static struct apus_dp_publisher publisher;
 	struct wire_options o = batching(true);
 
 	(void)state;
@@ -247,13 +247,13 @@ static void test_suspension(void **state)
 	wire_run(&pair, APUS_NS_PER_SEC);
 	check_taken(0);
 	apus_dp_worker_take_turn(pair.a.worker);
-	apus_dp_publisher_resume(&publisher, pair.a.worker, pair.now);
+	apus_dp_publisher_resume(&publisher, pair.now);
 	apus_dp_worker_end_turn(pair.a.worker);
 	wire_run(&pair, 100 * APUS_NS_PER_MS);
 	check_taken(0);
 	apus_dp_worker_take_turn(pair.a.worker);
-	apus_dp_publisher_resume(&publisher, pair.a.worker, pair.now);
-	apus_dp_publisher_resume(&publisher, pair.a.worker, pair.now); /* one too many: nothing */
+	apus_dp_publisher_resume(&publisher, pair.now);
+	apus_dp_publisher_resume(&publisher, pair.now); /* one too many: nothing */
 	apus_dp_worker_end_turn(pair.a.worker);
 	wire_run(&pair, APUS_NS_PER_MS);
 	check_taken(100);

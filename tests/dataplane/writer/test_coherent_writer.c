@@ -111,7 +111,7 @@ static int end(void)
 	int rc;
 
 	apus_dp_worker_take_turn(pair.a.worker);
-	rc = apus_dp_publisher_end(&publisher, pair.a.worker, t, pair.now);
+	rc = apus_dp_publisher_end(&publisher, t, pair.now);
 	apus_dp_worker_end_turn(pair.a.worker);
 	return rc;
 }
@@ -190,8 +190,7 @@ static void test_refusals(void **state)
 	publisher.coherent_access = false;
 	assert_int_equal(begin(), APUS_EQOS);
 	assert_int_equal(end(), APUS_EINVAL);
-	assert_int_equal(apus_dp_publisher_resume(&publisher, pair.a.worker, pair.now),
-			 APUS_EINVAL);
+	assert_int_equal(apus_dp_publisher_resume(&publisher, pair.now), APUS_EINVAL);
 	close_writers();
 }
 
@@ -306,7 +305,7 @@ static void test_suspension(void **state)
 	end();
 	compare(NULL, 0);
 	apus_dp_worker_take_turn(pair.a.worker);
-	assert_int_equal(apus_dp_publisher_resume(&publisher, pair.a.worker, pair.now), 0);
+	assert_int_equal(apus_dp_publisher_resume(&publisher, pair.now), 0);
 	apus_dp_worker_end_turn(pair.a.worker);
 	compare(expected, 5);
 	close_writers();
@@ -329,7 +328,7 @@ static void test_many_sets_while_suspended(void **state)
 		end();
 	}
 	apus_dp_worker_take_turn(pair.a.worker);
-	apus_dp_publisher_resume(&publisher, pair.a.worker, pair.now);
+	apus_dp_publisher_resume(&publisher, pair.now);
 	apus_dp_worker_end_turn(pair.a.worker);
 	look();
 	assert_int_equal(seen_count, 2 * sets);

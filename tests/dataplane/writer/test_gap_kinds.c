@@ -77,9 +77,7 @@ static void begin(void)
 static void end(void)
 {
 	apus_dp_worker_take_turn(pair.a.worker);
-	assert_int_equal(
-		apus_dp_publisher_end(&publisher, pair.a.worker, (struct apus_wall){5}, pair.now),
-		0);
+	assert_int_equal(apus_dp_publisher_end(&publisher, (struct apus_wall){5}, pair.now), 0);
 	apus_dp_worker_end_turn(pair.a.worker);
 }
 
