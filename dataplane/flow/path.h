@@ -106,7 +106,9 @@ struct apus_dp_path {
 	/* Fragments wait until `drained_at` for the host's own queue, which was long. A pause of 0: it was short. */
 	struct apus_mono drained_at;
 	int64_t drain_pause_ns;
-	uint32_t drain_turn_bytes; /* the longest turn, for a while after `drained_at` */
+	uint32_t drain_turn_bytes; /* the longest turn; 0: any */
+	uint32_t
+		unchecked_bytes; /* of best-effort writers with large samples, since that queue was checked */
 	bool is_pooled;
 	struct apus_dp_path *chain;
 };

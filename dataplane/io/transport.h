@@ -320,10 +320,10 @@ struct apus_dp_queue_ops {
 	/** Optional; see apus_dp_queue_overflows(). */
 	uint64_t (*overflows)(struct apus_dp_queue *q);
 	/** Optional. Returns 0 if this host queues only about a millisecond of data for the route
-	 *  of `tx`, which needs no payload. Otherwise returns the pause until the next call. It may set the
-	 *  bytes to send at a time on this link; 0 is any number. */
+	 *  of `tx`, which needs no payload. Otherwise returns the pause until the next call. `turn_bytes` is what the
+	 *  caller sends at a time, and becomes what this link takes; 0 is any number. */
 	int64_t (*drain_pause_ns)(struct apus_dp_queue *q, const struct apus_dp_tx *tx,
-				  struct apus_mono now, uint32_t *turn_bytes_out);
+				  struct apus_mono now, uint32_t *turn_bytes);
 };
 
 /** The part of a queue every kind has. What precedes `counters` never changes after open. */

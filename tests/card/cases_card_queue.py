@@ -44,6 +44,7 @@ def behind_fq_codel():
     with Guest("virtio", for_dpdk=False) as guest:
         carries(guest, "a camera", 20, 500000, 6, 2)
         carries(guest, "a camera on a slow link", 10, 300000, 4, 2)
+        carries(guest, "a camera on a very slow link", 1, 20000, 4, 3)
         carries(guest, "a camera on a full link", 10, 100000, 15, 30)
         carries(guest, "a burst", 20, 10000, 100, 0)
         # This burst fills the history and the socket. The long target leaves only the scheduling of flows.

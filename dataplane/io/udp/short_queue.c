@@ -9,6 +9,9 @@
  * The limit is what has left the queue during two pauses, on average. It grows if the link ran dry in them, because the link
  * is fast or the sender wakes late. It has a floor, which is 1.5 ms of a slow link. The floor grows if such a link runs dry,
  * as a radio does that sends in bursts. Only a lane (lanes.c) shows the queue of a single host.
+ *
+ * Several lanes or processes on one slow link add up their floors. CoDel starts anew when a queue runs empty, so each lane
+ * lets that happen once in a period. The periods follow the host's clock, and thus are the same for all of them.
  */
 #include "base/shared/cancel.h"
 #include "dataplane/io/udp/udp.h"
@@ -30,6 +33,8 @@
 #define PAUSE_BYTES  UINT32_C(1800)
 #define PAUSE_MIN_NS (150 * APUS_NS_PER_US)
 #define PAUSE_MAX_NS (4 * APUS_NS_PER_MS)
+/* With the time to run empty, this stays within CoDel's interval. */
+#define PERIOD_NS (70 * APUS_NS_PER_MS)
 /* Beyond the limit, the buffer has room for one turn and for small samples. */
 #define SPARE_BYTES (UINT32_C(128) << 10)
 
@@ -79,8 +84,9 @@ static void measure(const struct apus_dp_udp *u, struct apus_dp_udp_lane *lane, 
 {
 	struct apus_dp_udp_drain *d = &lane->drain;
 	const int64_t ns = now.ns - d->looked_at.ns;
-	/* A punctual sender has left the link idle, so the other pauses need not confirm that. */
-	const bool is_too_low = bytes == 0 && ns < 2 * d->pause_ns;
+	/* A punctual sender has left the link idle, so the other pauses need not confirm that. After a long
+	 * pause, a longer queue would exceed CoDel's target (codel/hosts). */
+	const bool is_too_low = bytes == 0 && ns < MIN(2 * d->pause_ns, PAUSE_MAX_NS / 2);
 
 	d->drained_bytes += d->queued_bytes - MIN(bytes, d->queued_bytes);
 	d->drained_ns += bytes ? ns : MIN(ns, 2 * d->pause_ns);
@@ -96,10 +102,27 @@ static void measure(const struct apus_dp_udp *u, struct apus_dp_udp_lane *lane, 
 	d->drained_ns = 0;
 }
 
+/* True until the queue of a slow link has run empty in this period. Other lanes get one more pause to do so too. */
+static bool is_emptying(const struct apus_dp_udp *u, struct apus_dp_udp_drain *d, uint32_t bytes,
+			struct apus_mono now)
+{
+	const int64_t period = now.ns / PERIOD_NS;
+
+	/* The queue was short at the last look, and has had the time to run empty before this sample began. */
+	if (!d->is_paused && now.ns - d->looked_at.ns > 2 * PAUSES * d->pause_ns)
+		d->emptied_period = period;
+	if (period == d->emptied_period || d->pause_ns == PAUSE_MIN_NS)
+		return false;
+	if (!bytes)
+		d->emptied_period = period;
+	return bytes || (d->is_paused && u->lane_count > 1);
+}
+
 /* Gives a host a lane if the shared socket's queue is long, or stands. The latter suggests a slow link, so
- * that lane begins with a pause and the lowest limit. Returns the pause. */
+ * that lane begins with a pause and the lowest limit. Returns the pause. A caller that still limits its turns
+ * knows nothing of the link, and sends no more until it is clear whether a queue stands. */
 static int64_t watch_shared_socket(struct apus_dp_udp *u, const struct apus_dp_tx *tx,
-				   struct apus_mono now, uint32_t *turn_bytes_out)
+				   struct apus_mono now, uint32_t *turn_bytes)
 {
 	const uint32_t bytes = queued_bytes(u, u->socket[0].fd);
 	struct apus_dp_udp_lane *lane;
@@ -109,6 +132,9 @@ static int64_t watch_shared_socket(struct apus_dp_udp *u, const struct apus_dp_t
 		u->shared.short_at = now;
 	u->shared.looked_at = now;
 	stands = now.ns - u->shared.short_at.ns >= STANDING_NS;
+	if (!stands && *turn_bytes && bytes >= STANDING_BYTES)
+		return STANDING_NS / 4;
+	*turn_bytes = 0;
 	if ((!stands && bytes < LONG_BYTES) || !apus_dp_udp_add_lane(u, tx))
 		return 0;
 	/* Until it fills, the lane has the room for a burst that the host had. */
@@ -119,37 +145,40 @@ static int64_t watch_shared_socket(struct apus_dp_udp *u, const struct apus_dp_t
 	lane->drain = (struct apus_dp_udp_drain){.limit_bytes = LEAST_MIN_BYTES,
 						 .turn_bytes = LEAST_MIN_BYTES / 4,
 						 .pause_ns = PAUSE_MIN_NS};
-	*turn_bytes_out = lane->drain.turn_bytes;
+	*turn_bytes = lane->drain.turn_bytes;
 	return PAUSE_MIN_NS;
 }
 
 int64_t apus_dp_udp_drain_pause_ns(struct apus_dp_queue *q, const struct apus_dp_tx *tx,
-				   struct apus_mono now, uint32_t *turn_bytes_out)
+				   struct apus_mono now, uint32_t *turn_bytes)
 {
 	struct apus_dp_udp *u = apus_dp_udp_of(q);
 	struct apus_dp_udp_lane *lane = apus_dp_udp_lane_of(u, tx);
 	struct apus_dp_udp_drain *d;
 	uint32_t bytes;
 
-	if (!lane)
-		return u->lane_count < APUS_DP_UDP_LANE_MAX
-			       ? watch_shared_socket(u, tx, now, turn_bytes_out)
-			       : 0;
+	if (!lane && u->lane_count < APUS_DP_UDP_LANE_MAX)
+		return watch_shared_socket(u, tx, now, turn_bytes);
+	if (!lane) {
+		*turn_bytes = 0;
+		return 0;
+	}
 	d = &lane->drain;
 	if (!d->limit_bytes)
 		*d = (struct apus_dp_udp_drain){.limit_bytes = LONG_BYTES,
 						.pause_ns = PAUSE_MIN_NS};
-	*turn_bytes_out = d->turn_bytes;
+	*turn_bytes = d->turn_bytes;
 	/* The paths to the processes of one host share a pause. */
-	if (d->queued_bytes && now.ns - d->looked_at.ns < d->pause_ns)
+	if (d->is_paused && now.ns - d->looked_at.ns < d->pause_ns)
 		return d->looked_at.ns + d->pause_ns - now.ns;
 	bytes = queued_bytes(u, lane->fd);
 	if (d->queued_bytes)
 		measure(u, lane, bytes, now);
 	else if (!d->least_bytes && !bytes) /* nothing is measured until the turns form a queue */
 		d->turn_bytes = MIN(2 * d->turn_bytes, LEAST_MAX_BYTES);
-	*turn_bytes_out = d->turn_bytes;
+	*turn_bytes = d->turn_bytes;
 	d->queued_bytes = bytes >= d->limit_bytes ? bytes : 0;
+	d->is_paused = is_emptying(u, d, bytes, now) || d->queued_bytes;
 	d->looked_at = now;
-	return d->queued_bytes ? d->pause_ns : 0;
+	return d->is_paused ? d->pause_ns : 0;
 }

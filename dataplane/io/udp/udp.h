@@ -124,7 +124,9 @@ struct apus_dp_udp_lane {
 		uint32_t limit_bytes;  /* 0: no large sample has left yet */
 		uint32_t least_bytes;  /* its floor; 0: not measured yet */
 		uint32_t turn_bytes;   /* to send at a time; 0: any */
-		uint32_t queued_bytes; /* at the latest look; 0: the caller did not have to pause */
+		uint32_t queued_bytes; /* at the latest look; 0: it was below the limit */
+		bool is_paused;
+		int64_t emptied_period;
 		struct apus_mono looked_at;
 		int64_t pause_ns;
 		uint32_t pause_count, drained_bytes; /* of the present measurement */
@@ -196,7 +198,7 @@ void apus_dp_udp_size_lane(const struct apus_dp_udp *u, struct apus_dp_udp_lane 
 			   uint64_t bytes);
 /** The operation drain_pause_ns of transport.h. It may give the route a lane. */
 int64_t apus_dp_udp_drain_pause_ns(struct apus_dp_queue *q, const struct apus_dp_tx *tx,
-				   struct apus_mono now, uint32_t *turn_bytes_out);
+				   struct apus_mono now, uint32_t *turn_bytes);
 /** Closes a lane if it has nothing left to send. Returns false if it has. */
 bool apus_dp_udp_close_idle_lane(struct apus_dp_udp *u, struct apus_dp_udp_lane *lane);
 

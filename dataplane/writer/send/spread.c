@@ -102,11 +102,14 @@ static uint64_t backlog_bytes(const struct apus_dp_writer *w, const struct apus_
 		   e->payload_bytes);
 }
 
-/* KEEP_ALL does that only to best-effort readers. It asks for an answer after each quarter of its history. */
-static bool is_about_to_replace(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
+/* KEEP_LAST does that once more samples wait than its depth (codel/keep-last).
+ * KEEP_ALL does that only to best-effort readers. It asks for an answer after each quarter of its history. */
+static bool is_about_to_replace(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+				const struct apus_dp_span *span)
 {
-	return w->cache.limits.depth ||
-	       (d->rules < APUS_DP_RULES_STANDARD && w->cache.count / 2 >= w->flow.ask_every);
+	if (w->cache.limits.depth)
+		return span->end - d->subflow.next.seq > w->cache.limits.depth;
+	return d->rules < APUS_DP_RULES_STANDARD && w->cache.count / 2 >= w->flow.ask_every;
 }
 
 static void begin_backlog(const struct apus_dp_writer *w, struct apus_dp_destination *d,
@@ -132,22 +135,25 @@ bool apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_de
 	struct apus_dp_spread *s = &st->spread;
 	const uint64_t bytes = backlog_bytes(w, st, span);
 	const double seconds = (double)MAX(now.ns - s->written_at.ns, 1) / APUS_NS_PER_SEC;
+	/* Samples that each fit a turn add up, also those of different writers (codel/topics). */
+	const bool must_queue = d->best_effort && st->path->unchecked_bytes >= TURN_MIN_BYTES;
 
 	st->is_rushed = false;
-	/* A small sample between large ones says nothing of their period. */
-	if (!st->is_behind && bytes < TURN_MIN_BYTES)
-		return apus_dp_spread_keeps_whole(w, d) &&
-		       st->sent_bytes - s->looked_bytes >= TURN_MIN_BYTES;
+	/* A small sample between large ones says nothing of their period. If it waits, it may begin a burst. */
+	if (!st->is_behind && bytes < TURN_MIN_BYTES) {
+		s->written_at = must_queue ? now : s->written_at;
+		return must_queue;
+	}
 	s->needed_rate = (double)bytes / (PERIOD_SHARE * seconds);
-	st->is_rushed =
-		st->is_behind && is_about_to_replace(w, d) && now.ns - s->written_at.ns < BURST_NS;
+	st->is_rushed = st->is_behind && is_about_to_replace(w, d, span) &&
+			now.ns - s->written_at.ns < BURST_NS;
 	s->written_at = now;
 	s->paid_until.ns =
 		MIN(s->paid_until.ns,
 		    now.ns - SAVED_NS + (int64_t)(TURN_MIN_BYTES * 1e9 / MAX(s->needed_rate, 1)));
 	if (!st->is_behind)
 		begin_backlog(w, d, now);
-	return false;
+	return must_queue;
 }
 
 bool apus_dp_spread_allows(const struct apus_dp_destination *d, struct apus_mono now)

@@ -13,13 +13,6 @@ static inline bool apus_dp_is_spread(const struct apus_dp_writer *w,
 	       d->rules < APUS_DP_RULES_STANDARD && !w->worker->config.pace_bytes;
 }
 
-/** True if whole samples too wait for the host's queue: a drop there is final, and the history keeps them. */
-static inline bool apus_dp_spread_keeps_whole(const struct apus_dp_writer *w,
-					      const struct apus_dp_destination *d)
-{
-	return d->best_effort && !w->cache.limits.depth && apus_dp_writer_has_large(w);
-}
-
 /** Notes a write, before a subflow with any rules gets its span. The writer has had large samples.
  *  Returns true if the span has to queue for its path, which then checks the host's queue. */
 bool apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_destination *d,

@@ -11,7 +11,11 @@
 
 #include <string.h>
 
-static void enter_path(struct apus_dp_destination *d, struct apus_dp_path *path)
+/* One fragment. Best-effort samples begin with this turn, because the host's queue must drop none; see grown_turn(). */
+#define FIRST_TURN_BYTES 1024
+
+static void enter_path(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+		       struct apus_dp_path *path)
 {
 	struct apus_dp_subflow *st = &d->subflow;
 
@@ -19,6 +23,9 @@ static void enter_path(struct apus_dp_destination *d, struct apus_dp_path *path)
 	path->timer.fn = apus_dp_writer_path_fn;
 	path->flight_bytes += st->sent_bytes - st->released_bytes;
 	path->subflow_count++;
+	if (d->best_effort && !path->best_effort_count && !st->sent_bytes &&
+	    w->worker->config.queue->ops->drain_pause_ns)
+		path->drain_turn_bytes = FIRST_TURN_BYTES;
 	path->best_effort_count += d->best_effort != NULL;
 }
 
@@ -46,7 +53,7 @@ static void vacate(struct apus_dp_worker *worker, const struct apus_dp_path *pat
 			if (d->subflow.path != path)
 				continue;
 			leave_path(w, d);
-			enter_path(d, apus_dp_path_to(worker->paths, &d->addr));
+			enter_path(w, d, apus_dp_path_to(worker->paths, &d->addr));
 			apus_dp_wheel_arm(&worker->wheel, &d->subflow.timer, (struct apus_mono){0});
 		}
 	}
@@ -328,7 +335,7 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 	/* A best-effort reader may be a whole history ahead (group/viewer-ahead in paths.txt). */
 	next = furthest[furthest[true].seq != 0];
 	d->subflow.next = next.seq ? next : (struct apus_dp_position){w->seq.sent + 1, 0};
-	enter_path(d, path);
+	enter_path(w, d, path);
 }
 
 /* The routes are derived without the time, so the timer fires at once for a backlog and to start reminders. */
