@@ -545,7 +545,7 @@ int apus_shm_seal(const struct apus_shm_segment *segment)
 
 /* --- what is there ------------------------------------------------------------------------------- */
 
-static bool answers(const char *directory, const char *name)
+bool apus_shm_answers(const char *directory, const char *name)
 {
 	int fd = apus_shm_connect(directory, name);
 
@@ -578,9 +578,9 @@ static int sweep(const char *directory, bool remove_dead, int probe,
 		if (address_of(directory, entry->d_name, &at) != 0 || entry->d_type != DT_SOCK ||
 		    is_bound(probe, &at))
 			continue;
-		alive = answers(directory, entry->d_name);
+		alive = apus_shm_answers(directory, entry->d_name);
 		/* It may have begun to listen meanwhile; one that begins only now looks again itself. */
-		if (!alive && remove_dead && !(alive = answers(directory, entry->d_name)))
+		if (!alive && remove_dead && !(alive = apus_shm_answers(directory, entry->d_name)))
 			(void)unlink(at.sun_path);
 		if (found)
 			found(user, entry->d_name, alive);

@@ -74,6 +74,8 @@ int apus_shm_place(const char *directory, struct apus_shm_place *place_out);
 /** Removes a name that nobody answers at. Returns 0, also if there is none, APUS_EADDRINUSE if somebody does, APUS_EINVAL,
  *  APUS_EIO. */
 int apus_shm_clear(const char *directory, const char *name);
+/** False only if nobody listens at that name for certain. */
+bool apus_shm_answers(const char *directory, const char *name);
 /** Listens under a name, taking over what a dead process left. Returns a descriptor, or APUS_EADDRINUSE if somebody
  *  answers there, APUS_EINVAL (name), APUS_EIO. */
 int apus_shm_listen(const char *directory, const char *name);

@@ -78,11 +78,13 @@ for _impl in ("cyclone", "fastdds"):
 
 @case("host/restarted-reader/other-ports")
 def restarted_on_other_ports():
+    """The first to find the dead reader cannot reach the writer."""
     with World(two_hosts=True) as world:
         own = ("-s", "lease=600s", "-s", "shm=off", "-s", f"stats.directory={world.directory}/b")
         pub = start_feed(world)
         first = world.sub("apus", "Square", count=0, timeout=120, extra=(*own, "-s", "participant.index=1"))
         first.wait_sample()
         first.process.kill()
+        world.apus("ls", "--wait", "0.1", "-s", "interfaces=lo", *own, host="b").wait(30)
         world.sub("apus", "Square", count=2000, timeout=60, extra=own).finish(90)
         pub.kill()

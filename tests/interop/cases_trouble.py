@@ -210,7 +210,7 @@ def behind_nat():
 
 @case("trouble/cleaned-directories")
 def cleaned_directories():
-    """Sockets come back with their directories, and the next participant removes those of a dead one."""
+    """Sockets come back with their directories, and the next participant removes a dead one's for shared memory."""
     with World() as world:
         folders = [Path(world.directory, name) for name in ("run", "stats")]
         pub = world.apus(*feed_words(1), *shared(world))
@@ -224,7 +224,7 @@ def cleaned_directories():
         equal([len(list(folder.iterdir())) for folder in folders], [1, 1], "sockets")
         pub.kill()
         world.apus("ls", "--wait", "0.1", *shared(world)).wait(30)
-        equal([list(folder.iterdir()) for folder in folders], [[], []], "sockets of a dead process")
+        equal([len(list(folder.iterdir())) for folder in folders], [0, 1], "sockets of a dead process")
 
 
 @case("trouble/budget-of-a-container")

@@ -45,7 +45,7 @@ def test_participants_are_found(rig):
     pub.wait()
     sub.kill()
     equal(rig.run("stats").out, "")
-    equal(list((rig.dir / "stats").iterdir()), [])
+    equal(len(list((rig.dir / "stats").iterdir())), 1)  # it stays for the successor
 
 
 def test_top_shows_a_rate(rig):

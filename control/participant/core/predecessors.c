@@ -5,50 +5,78 @@
 #include "control/participant/core/participant.h"
 #include "shm/link.h"
 
+#include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
 
 /* A killed process keeps its sockets until the kernel has freed its memory, which can take seconds.
  * Each look comes four times as late as the one before. */
 #define FIRST_LOOK_NS (250 * APUS_NS_PER_MS)
 #define LAST_LOOK_NS  (4 * APUS_NS_PER_SEC)
 
-#define TAG_DIGITS 8
+/* Longer than the default lease. */
+#define KEEP_SECONDS 30
+#define TAG_DIGITS   8
+
+/* Returns true for the first to find a socket dead. That one zeroes its modification time, which also
+ * sets its change time to now. */
+static bool age_socket(const char *directory, const char *name)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s/%s", directory, name);
+	if (lstat(path, &st) != 0)
+		return true;
+	if (st.st_mtime != 0)
+		(void)utimensat(AT_FDCWD, path, (const struct timespec[2]){0}, AT_SYMLINK_NOFOLLOW);
+	else if (labs(time(NULL) - st.st_ctime) > KEEP_SECONDS)
+		(void)unlink(path);
+	return st.st_mtime != 0;
+}
 
 static void note(void *user, const char *name, bool is_alive)
 {
-	struct apus_wire_dead *dead = user;
+	struct apus_ctl_predecessors *s = user;
 	const size_t length = strlen(name);
+	const bool is_news = !is_alive && age_socket(s->directory, name);
 	uint32_t tag;
 
-	if (is_alive || length < 2 * sizeof(struct apus_prefix) ||
-	    dead->count == APUS_WIRE_DEAD_MAX)
+	if (is_alive || length < 2 * sizeof(struct apus_prefix))
 		return;
 	tag = (uint32_t)strtoul(name + length - TAG_DIGITS, NULL, 16);
-	if (!apus_wire_dead_has(dead, tag))
-		dead->tags[dead->count++] = tag;
+	if (apus_wire_dead_has(&s->dead, tag))
+		return;
+	if (s->dead.count < APUS_WIRE_DEAD_MAX)
+		s->dead.tags[s->dead.count++] = tag;
+	else if (is_news)
+		s->dead.tags[tag % APUS_WIRE_DEAD_MAX] = tag;
 }
 
 static void look(struct apus_participant *p, bool removes, struct apus_mono now)
 {
 	struct apus_ctl_predecessors *s = &p->predecessors;
 
-	apus_shm_sweep_others(s->directory, removes, note, &s->dead);
-	if (!p->discovery || p->self.dead.count == s->dead.count)
+	apus_shm_sweep_others(s->directory, removes, note, s);
+	if (!p->discovery || memcmp(&p->self.dead, &s->dead, sizeof(s->dead)) == 0)
 		return;
 	p->self.dead = s->dead;
 	(void)apus_ctl_discovery_set_self(p->discovery, &p->self, now);
 }
 
-void apus_ctl_predecessors_sweep(struct apus_participant *p, const char *directory)
+void apus_ctl_predecessors_sweep(struct apus_participant *p, const char *directory, bool removes)
 {
 	struct apus_ctl_predecessors *s = &p->predecessors;
 
 	snprintf(s->directory, sizeof(s->directory), "%s", directory);
 	s->swept = apus_mono_now();
 	s->next_look_ns = FIRST_LOOK_NS;
-	look(p, true, s->swept);
+	look(p, removes, s->swept);
 }
 
 struct apus_mono apus_ctl_predecessors_turn(struct apus_participant *p, struct apus_mono now)
@@ -57,7 +85,6 @@ struct apus_mono apus_ctl_predecessors_turn(struct apus_participant *p, struct a
 
 	if (s->next_look_ns && now.ns - s->swept.ns >= s->next_look_ns) {
 		s->next_look_ns = s->next_look_ns < LAST_LOOK_NS ? 4 * s->next_look_ns : 0;
-		/* The sockets stay, since their own successor may be about to start. */
 		look(p, false, now);
 	}
 	return s->next_look_ns ? apus_mono_add(s->swept, s->next_look_ns)

@@ -2,9 +2,9 @@
 /*
  * Tells other hosts which participants of this host have died.
  *
- * A killed participant leaves its Unix sockets behind, and their names end with its prefix. The next
- * participant removes them, and announces whose they were. So a writer need not wait for the lease of a
- * reader that has restarted, whichever ports that has got (apus_ctl_discovery_end_predecessors()).
+ * A killed participant leaves its Unix sockets behind, and their names end with its prefix. Each new
+ * participant announces whose they were. So a writer need not wait for the lease of a reader that has
+ * restarted, whichever ports that has got (apus_ctl_discovery_end_predecessors()).
  */
 #ifndef APUS_CONTROL_PARTICIPANT_PREDECESSORS_H
 #define APUS_CONTROL_PARTICIPANT_PREDECESSORS_H
@@ -21,8 +21,9 @@ struct apus_ctl_predecessors {
 	int64_t next_look_ns;   /* after `swept`; 0: no further look */
 };
 
-/** Removes the sockets of dead participants from a directory. Before the control thread runs. */
-void apus_ctl_predecessors_sweep(struct apus_participant *p, const char *directory);
+/** Notes the dead participants of a directory. Their sockets go at once if `removes`. Otherwise they stay
+ *  for 30 s, because the first to find them may not reach their peers. Before the control thread runs. */
+void apus_ctl_predecessors_sweep(struct apus_participant *p, const char *directory, bool removes);
 /** Looks again while the participant is young. Returns when to call next. Under the control lock. */
 struct apus_mono apus_ctl_predecessors_turn(struct apus_participant *p, struct apus_mono now);
 

@@ -830,7 +830,7 @@ static int open_shm(struct apus_participant *p, char *why, size_t why_bytes)
 	rc = apus_shm_place(s->directory, &s->place);
 	if (rc != 0)
 		return rc;
-	apus_ctl_predecessors_sweep(p, s->directory);
+	apus_ctl_predecessors_sweep(p, s->directory, true);
 	s->own = (struct apus_ctl_shm_peer){
 		.prefix = p->prefix, .out = -1, .pidfd = -1, .spare = -1};
 	name_of(&p->prefix, s->name);

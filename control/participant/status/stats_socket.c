@@ -59,7 +59,7 @@ static int start_listening(struct apus_participant *p, struct apus_ctl_stats_soc
 	for (size_t i = 0; i < sizeof(p->prefix.bytes); i++)
 		at += (size_t)snprintf(s->name + at, sizeof(s->name) - at, "%02x",
 				       p->prefix.bytes[i]);
-	apus_ctl_predecessors_sweep(p, s->directory);
+	apus_ctl_predecessors_sweep(p, s->directory, false);
 	s->listener = apus_shm_listen(s->directory, s->name);
 	if (s->listener < 0)
 		return s->listener;
@@ -197,8 +197,7 @@ int apus_stats_find(const char *directory, bool (*visit)(const char *path, uint3
 		const char *name = entries[i]->d_name;
 
 		snprintf(path, sizeof(path), "%s/%s", found, name);
-		/* This removes the socket of a process that was killed. */
-		if (more && apus_shm_clear(found, name) == APUS_EADDRINUSE) {
+		if (more && apus_shm_answers(found, name)) {
 			more = visit(path, (uint32_t)strtoul(name, NULL, 10), user);
 			count++;
 		}
