@@ -26,12 +26,26 @@ static inline size_t apus_utf8_length(const char *text, size_t left)
 	return n;
 }
 
-/** True if a well-formed character is one that a terminal may obey. Its last byte is its number. */
-static inline bool apus_utf8_is_control(const char *text)
+/** The number of a well-formed character. */
+static inline uint32_t apus_utf8_code(const char *text)
 {
 	const uint8_t *s = (const uint8_t *)text;
+	const int more = (s[0] >= 0xc0) + (s[0] >= 0xe0) + (s[0] >= 0xf0);
+	uint32_t code = more ? s[0] & 0x3fU >> more : s[0];
 
-	return s[0] < 0x20 || s[0] == 0x7f || (s[0] == 0xc2 && s[1] < 0xa0);
+	for (int i = 1; i <= more; i++)
+		code = code << 6 | (s[i] & 0x3fU);
+	return code;
+}
+
+/** True if a well-formed character is one that a terminal may obey: C0, C1, a line or paragraph separator, or one
+ *  of Unicode's Bidi_Control. Its number is below 0x10000. */
+static inline bool apus_utf8_is_control(const char *text)
+{
+	const uint32_t c = apus_utf8_code(text);
+
+	return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0x061c || c == 0x200e || c == 0x200f ||
+	       (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
 }
 
 /** The bytes of the character at a string's start if a terminal may get it, and otherwise 0. */

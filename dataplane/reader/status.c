@@ -82,12 +82,12 @@ void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes)
 	if (warns(r, APUS_DP_REFUSED_NOT))
 		apus_warn(
 			"reader \"%s\": dropped a sample of %zu bytes, more than max_sample_bytes "
-			"(%u); raise it in the QoS, up to 1 GiB%s",
+			"(%u); %s",
 			r->topic, bytes, r->config.payload_bytes_max,
 			r->config.type && r->config.payload_bytes_max ==
 						  apus_wire_longest_payload(r->config.type)
-				? ". No sample of this reader's type is so long, so the types differ in extensibility or members"
-				: "");
+				? "no sample of this reader's type is so long, so the types differ in extensibility, members or bounds"
+				: "raise it in the QoS, up to 1 GiB");
 }
 
 void apus_dp_reader_check_header(struct apus_dp_reader_state *s, const uint8_t *payload,

@@ -56,14 +56,15 @@ def test_top_shows_a_rate(rig):
 
 
 def test_the_text_of_a_peer_stays_text(rig):
-    name, escaped = "N\x1b[31m\x9b31m\nM", r"N\x1b[31m\xc2\x9b31m\x0aM"
-    rig.start("pub", "Square", "--type-name", name, "--qos", "durability=transient_local").feed(shape("\x9b", 1))
+    name, escaped = "N\x1b[31m\x9b31m\n\u202eM", r"N\x1b[31m\xc2\x9b31m\x0a\xe2\x80\xaeM"
+    text = "\x9b\u202e\u2066\u061c"
+    rig.start("pub", "Square", "--type-name", name, "--qos", "durability=transient_local").feed(shape(text, 1))
     rig.start("sub", "Square").says(escaped)
     rig.start("sub", "Square", "--type", "Blob").says(escaped)
     wait_for(lambda: escaped in rig.run("ls").out, "the type in the listing")
     sub = rig.subscribe("Square", 1, "--type-name", name, qos="durability=transient_local," + RELIABLE)
-    assert r'"\u009b"' in sub.wait().out
-    assert not any(c in process.out + process.err for process in rig.processes for c in "\x1b\x9b")
+    assert r'"\u009b\u202e\u2066\u061c"' in sub.wait().out
+    assert not any(c in process.out + process.err for process in rig.processes for c in "\x1b" + text)
 
 
 def test_sub_prints_all_that_it_has_acknowledged(rig):

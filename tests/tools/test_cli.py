@@ -210,7 +210,7 @@ def left_out(directory):
     run("pub", "Square", S, "--wait-matched", "1", "--timeout", "8")
     code2, got, told = lines(sub)
     alive = [line["data"]["color"] for line in got if line["state"] == "alive"]
-    expect(code2 == 0 and alive == ["RED"], f"beside a sample left out: {code2} {got} {told}")
+    expect(code2 == (0 if code else 3) and alive == ["RED"], f"beside a sample left out: {code2} {got} {told}")
     expect(code != 0 or "is left out: invalid encoding" in told, f"left out unsaid: {told!r}")
 
 

@@ -62,7 +62,7 @@ void print_json_text(FILE *to, const char *text)
 		if (length == 0)
 			fputs("\\ufffd", to);
 		else if (apus_utf8_is_control(text))
-			fprintf(to, "\\u%04x", (uint8_t)text[length - 1]);
+			fprintf(to, "\\u%04x", apus_utf8_code(text));
 		else if (*text == '"' || *text == '\\')
 			fprintf(to, "\\%c", *text);
 		else if (length == 1)

@@ -8,12 +8,13 @@
 
 #include <apus/participant.h>
 
-/** The losses of a reader. The other counts are parts of `total`. */
+/** The losses of a reader. The other counts but `malformed` are parts of `total`. */
 struct reader_losses {
 	uint64_t total;
 	uint64_t too_large, no_instance; /**< refused for max_sample_bytes; for max_instances */
 	uint64_t replaced;               /**< by KEEP_LAST, before they were taken */
 	uint64_t no_room;                /**< refused by a best-effort reader with a full history */
+	uint64_t malformed; /**< the key, the filter or a conversion could not read them */
 	bool is_reliable;
 	bool is_durable; /**< stores may serve the reader; the caller sets this */
 };

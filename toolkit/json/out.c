@@ -67,7 +67,7 @@ static void print_string(struct text_out *o, const char *chars, size_t length)
 		else if (s[i] == '"' || s[i] == '\\')
 			putf(o, "\\%c", s[i]);
 		else if (apus_utf8_is_control(chars + i))
-			putf(o, "\\u%04x", s[i + n - 1]);
+			putf(o, "\\u%04x", apus_utf8_code(chars + i));
 		else
 			put(o, chars + i, n);
 	}

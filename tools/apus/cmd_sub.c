@@ -467,30 +467,40 @@ static int receive(struct subscriber *s)
 	return rc == EXIT_DONE && resumes(s) && s->reader ? keep_position(s) : rc;
 }
 
-/* Reports all that was not printed. It is a failure if a limit cut into reliable samples. */
+/* Reports all that was not printed. It is a failure if the command could not decode a sample, or refused one. */
 static int report_losses(struct subscriber *s)
 {
 	const struct apus_qos qos = actual_qos(s);
 	struct reader_losses losses = losses_of_reader(s->reader, qos.reliability == APUS_RELIABLE);
-	const uint64_t refused = s->printer.too_large + losses.too_large + losses.no_instance;
+	/* Without a limit in the QoS, such a type's own length is the limit. */
+	const bool is_type_limit = !qos.max_sample_bytes && s->type->extensibility == APUS_FINAL &&
+				   apus_type_max_bytes(s->type, APUS_XCDR1) != 0;
+	const uint64_t too_long = is_type_limit ? losses.too_large : 0;
+	const uint64_t undecoded = s->printer.left_out + losses.malformed + too_long;
+	const uint64_t refused = losses.too_large - too_long + losses.no_instance;
 
+	losses.too_large -= too_long;
+	losses.total -= too_long < losses.total ? too_long : losses.total;
 	losses.is_durable = qos.durability != APUS_VOLATILE;
 	apus_log_flush();
 	if (s->unprinted > 0)
 		complain("%" PRIu64 " samples had arrived and were not printed before the end; "
 			 "read the output faster, or run longer",
 			 s->unprinted);
-	if (s->printer.left_out > 0)
-		complain("%" PRIu64 " samples were left out; check that the writers have the "
-			 "type %s, or pass theirs with --idl FILE",
-			 s->printer.left_out, s->type->name);
 	losses_report(&losses);
-	if (!losses.is_reliable || refused == 0)
-		return EXIT_DONE;
-	return complain_failed("%" PRIu64 " samples of a reliable stream were refused for their "
-			       "size or for the number of instances; raise max_sample_bytes or "
-			       "max_instances with --qos",
-			       refused);
+	if (undecoded > 0)
+		complain("%" PRIu64 " samples were left out: they do not fit this reader's %s, "
+			 "as when a string or sequence exceeds its bound; %s",
+			 undecoded, s->type->name,
+			 s->values->session.ros
+				 ? "pass the publisher's interface files with --msg-path"
+				 : "pass the writer's own IDL with --idl FILE, or get its type by "
+				   "leaving out --idl and --type");
+	if (refused > 0)
+		complain("%" PRIu64 " samples were refused for their size or for the number of "
+			 "instances; raise max_sample_bytes or max_instances with --qos",
+			 refused);
+	return undecoded + refused > 0 ? EXIT_FAILED : EXIT_DONE;
 }
 
 static void print_stat(const struct apus_stat *stat, void *user)
@@ -732,8 +742,8 @@ const struct command cmd_sub = {
 	"The history is keep_all unless given, and the reader best effort: it may miss what is sent while\n"
 	"it is being matched, or faster than it takes. With reliability=reliable it gets what a matched\n"
 	"keep_all writer sends, and prints all that has arrived before it ends. A keep_last writer can still\n"
-	"replace samples. The exit code is 3 if a limit refused reliable samples. The last lines on\n"
-	"stderr count what was lost.\n",
+	"replace samples. The exit code is 3 if samples did not fit the type or a limit. The last lines\n"
+	"on stderr count what was lost.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

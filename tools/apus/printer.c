@@ -103,7 +103,6 @@ bool printer_print(struct printer *p, const struct apus_sample *sample)
 
 	if (rc < 0) {
 		p->left_out++;
-		p->too_large += rc == APUS_ELIMIT;
 		complain("sample %" PRId64 " of writer %s is left out: %s", sample->info.seq,
 			 guid_to_text(&sample->info.writer, writer),
 			 rc == APUS_ELIMIT ? "no memory to print it" : apus_strerror(rc));

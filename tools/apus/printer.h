@@ -19,9 +19,8 @@
 struct printer {
 	char topic_json[TOPIC_JSON_BYTES]; /**< the topic's name as a JSON string */
 	bool as_json;
-	bool shortens; /**< long arrays and strings */
-	uint64_t left_out,
-		too_large; /**< samples that could not be printed; those for their size */
+	bool shortens;     /**< long arrays and strings */
+	uint64_t left_out; /**< samples that could not be printed */
 	/* Private. */
 	const struct apus_type *type;
 	void *sample;

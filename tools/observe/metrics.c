@@ -58,13 +58,12 @@ static void print_label(FILE *to, const char *name, const char *value)
 {
 	fprintf(to, "%s=\"", name);
 	while (*value) {
-		size_t length = apus_utf8_length(value, SIZE_MAX);
-		uint8_t last = (uint8_t)value[length ? length - 1 : 0];
+		const size_t length = apus_utf8_printable(value);
 
 		if (*value == '"' || *value == '\\' || *value == '\n')
 			fprintf(to, "\\%c", *value == '\n' ? 'n' : *value);
-		else if (length == 0 || apus_utf8_is_control(value))
-			fprintf(to, "\\\\x%02x", last);
+		else if (length == 0)
+			fprintf(to, "\\\\x%02x", (uint8_t)*value);
 		else
 			fwrite(value, 1, length, to);
 		value += length ? length : 1;
