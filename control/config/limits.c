@@ -400,7 +400,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	WORD("type_matching", "names", "names | strict | lenient", type_words, type_matching,
 	     "How to match a peer that announces no type hash. names accepts an equal type "
 	     "name; strict refuses. lenient is as names, and also accepts a key on one side only, "
-	     "another ROS type hash, other members than a built-in type's, and a layout of Fast DDS that is in doubt."),
+	     "another ROS type hash, other members than a built-in type's, and any type or layout of Fast DDS."),
 	WORD("fast_dds.wchar_bytes", "auto", "auto | 2 | 4", wchar_words, fast_dds_wchar,
 	     "Size of a character in a wstring of Fast DDS 2: 4 with Fast CDR 1, and 2 with Fast CDR 2. "
 	     "auto takes 4 up to Fast DDS 2.11, and refuses such a type with 2.12 to 2.14."),

@@ -55,7 +55,7 @@ struct apus_ctl_endpoint;
 #define APUS_CTL_EID_SECURE_SPDP_WRITER 0xff0101c2u
 #define APUS_CTL_EID_SECURE_SPDP_READER 0xff0101c7u
 
-#define APUS_CTL_EXPLAIN_BYTES 160
+#define APUS_CTL_EXPLAIN_BYTES 256
 
 /** How types are compared beyond their names. */
 struct apus_ctl_type_rule {
@@ -72,6 +72,12 @@ struct apus_ctl_type_rule {
 	uint8_t fast_dds_wchar; /**< enum apus_wire_wchar */
 	bool is_lenient;        /**< see apus_ctl_graph_type_conflict() */
 };
+
+/** True if an endpoint announces type information. A store has only the complete hash of a type of Fast DDS 3. */
+static inline bool apus_ctl_has_type_hash(const struct apus_wire_endpoint_record *record)
+{
+	return record->types.minimal.kind || record->types.complete.kind;
+}
 
 /** The limits of the graph's tables. */
 enum apus_ctl_limit {
@@ -239,9 +245,11 @@ struct apus_ctl_endpoint {
 	uint32_t idx; /**< its slot; see apus_ctl_graph_slots() */
 	bool is_writer;
 	bool is_local;
-	bool is_builtin;          /**< has no record; reliable and transient-local */
-	bool is_counted;          /**< some local endpoint has its bit; see inconsistent.c */
-	struct apus_ctl_own *own; /**< if is_local, else NULL */
+	bool is_builtin;     /**< has no record; reliable and transient-local */
+	bool is_counted : 1; /**< some local endpoint has its bit; see inconsistent.c */
+	/** See apus_ctl_graph_settle_type(), whose type the other two describe. */
+	bool is_settled : 1, has_narrow_enum : 1, has_wide_text : 1;
+	struct apus_ctl_own *own;                 /**< if is_local, else NULL */
 	struct apus_ctl_participant *participant; /**< never NULL */
 	/** Compact, and shared: without topic and locators, and the entity id of its GUID is 0. NULL: built-in.
 	 *  apus_ctl_graph_record() makes it whole. */
@@ -456,6 +464,15 @@ void apus_ctl_graph_on_match_end(struct apus_ctl_graph *graph,
 
 /** More is known of types: matches pairs of ours that could not be judged before. */
 void apus_ctl_graph_types_changed(struct apus_ctl_graph *graph);
+/** Ends the matches of an endpoint whose types have turned out to differ. */
+void apus_ctl_graph_end_misfits(struct apus_ctl_graph *graph, struct apus_ctl_endpoint *endpoint);
+
+/** From now on a recorder's or store's reader matches a writer of Fast DDS only once its type is settled. */
+void apus_ctl_graph_await_types(struct apus_ctl_graph *graph);
+bool apus_ctl_graph_awaits_types(const struct apus_ctl_graph *graph);
+/** Settles the type with which those readers convert a remote writer's samples, or that there is none. */
+void apus_ctl_graph_settle_type(struct apus_ctl_graph *graph, struct apus_ctl_endpoint *writer,
+				const struct apus_type *type);
 
 /** The same for two endpoints of the graph, which are not built-in. */
 int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *graph,

@@ -92,13 +92,47 @@ static bool may_have_either_cdr(const struct apus_wire_participant_record *peer,
 	       !(writer->qos.representation_count && writer->qos.representations[0] == APUS_XCDR2);
 }
 
-static const char *layout_conflict(const struct apus_ctl_type_rule *rule,
+static enum apus_wire_dialect dialect_of(const struct apus_ctl_endpoint *e)
+{
+	const struct apus_wire_participant_record *peer = &e->participant->record;
+
+	return apus_wire_dialect_of(apus_wire_quirks(peer->vendor, peer->product));
+}
+
+/* True for a reader of ours that converts each writer's samples with the settled type. */
+static bool awaits_types(const struct apus_ctl_graph *g, const struct apus_ctl_endpoint *e)
+{
+	return g->awaits_types && e->own &&
+	       apus_ctl_endpoint_has_trait(e, APUS_TRAIT_RECORDS | APUS_TRAIT_STORES);
+}
+
+void apus_ctl_graph_await_types(struct apus_ctl_graph *g)
+{
+	g->awaits_types = true;
+}
+
+bool apus_ctl_graph_awaits_types(const struct apus_ctl_graph *g)
+{
+	return g->awaits_types;
+}
+
+bool apus_ctl_graph_is_unsettled(const struct apus_ctl_graph *g, const struct apus_ctl_endpoint *a,
+				 const struct apus_ctl_endpoint *b)
+{
+	const struct apus_ctl_endpoint *writer = a->is_writer ? a : b;
+
+	return awaits_types(g, a->is_writer ? b : a) && !writer->is_settled &&
+	       dialect_of(writer) != APUS_WIRE_STANDARD;
+}
+
+static const char *layout_conflict(const struct apus_ctl_graph *g,
 				   const struct apus_ctl_endpoint *own,
 				   const struct apus_ctl_endpoint *other)
 {
+	const struct apus_ctl_type_rule *rule = &g->config.types;
 	const struct apus_wire_participant_record *peer = &other->participant->record;
-	const enum apus_wire_dialect dialect =
-		apus_wire_dialect_of(apus_wire_quirks(peer->vendor, peer->product));
+	const enum apus_wire_dialect dialect = dialect_of(other);
+	const bool is_settled = awaits_types(g, own);
 	const struct apus_type *type = own->own ? own->own->local.type : NULL;
 
 	if (type && !rule->is_lenient && apus_ctl_differs_from_builtin(type, other->record))
@@ -106,12 +140,13 @@ static const char *layout_conflict(const struct apus_ctl_type_rule *rule,
 		       "or override with the setting type_matching = lenient";
 	if (!type || dialect == APUS_WIRE_STANDARD)
 		return NULL;
-	if (!rule->is_lenient && apus_wire_has_narrow_enum(type))
+	if (!rule->is_lenient &&
+	    (is_settled ? other->has_narrow_enum : apus_wire_has_narrow_enum(type)))
 		return "Fast DDS-Gen ignores @bit_bound on an enum; use int8 or int16 on both sides, or, if the "
 		       "peer obeys it, set type_matching = lenient";
 	if (dialect == APUS_WIRE_FAST_DDS_2 && rule->fast_dds_wchar == APUS_WIRE_WCHAR_UNKNOWN &&
 	    may_have_either_cdr(peer, (own->is_writer ? own : other)->record) &&
-	    apus_wire_has_wide_text(type))
+	    (is_settled ? other->has_wide_text : apus_wire_has_wide_text(type)))
 		return "Fast DDS 2.12 to 2.14 does not announce the size of a character in a wstring or wchar; "
 		       "set fast_dds.wchar_bytes to 2 for Fast CDR 2, or to 4 for Fast CDR 1";
 	return NULL;
@@ -156,7 +191,7 @@ const char *apus_ctl_graph_type_conflict(const struct apus_ctl_graph *g,
 	if (!conflict && !rule->is_lenient)
 		conflict = a->is_writer ? kept_layout_conflict(a, b) : kept_layout_conflict(b, a);
 	if (!conflict)
-		conflict = a->own ? layout_conflict(rule, a, b) : layout_conflict(rule, b, a);
+		conflict = a->own ? layout_conflict(g, a, b) : layout_conflict(g, b, a);
 	return conflict;
 }
 

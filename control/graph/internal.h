@@ -114,6 +114,7 @@ struct apus_ctl_graph {
 	struct apus_ctl_table match_table;
 	uint64_t freed;   /* grows with every end of a match or an endpoint */
 	bool match_ended; /* since the last refill */
+	bool awaits_types;
 	uint32_t starved_count;
 
 	uint32_t dirty_first, dirty_last;
@@ -225,6 +226,11 @@ void apus_ctl_graph_warn_type_name(struct apus_ctl_graph *g, struct apus_ctl_end
 				   const struct apus_wire_endpoint_record *other);
 
 /* ---- graph/inconsistent.c ---- */
+
+/** True while a pair waits for apus_ctl_graph_settle_type(). */
+bool apus_ctl_graph_is_unsettled(const struct apus_ctl_graph *graph,
+				 const struct apus_ctl_endpoint *a,
+				 const struct apus_ctl_endpoint *b);
 
 /** In these two `e` is local, and `other` is a counterpart with the same type name. */
 bool apus_ctl_graph_has_counted(const struct apus_ctl_endpoint *e,

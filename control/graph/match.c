@@ -11,6 +11,7 @@
 #include "control/policy/partition.h"
 #include "control/types/builtin.h"
 
+#include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"
 #include "wire/rtps/quirks.h"
 
@@ -31,7 +32,9 @@ static int different_types(const struct apus_wire_endpoint_record *writer,
 			   const struct apus_wire_endpoint_record *reader,
 			   const struct apus_ctl_type_rule *types)
 {
-	if (apus_wire_type_hash_equal(&writer->types.minimal, &reader->types.minimal))
+	if (writer->types.minimal.kind && reader->types.minimal.kind
+		    ? apus_wire_type_hash_equal(&writer->types.minimal, &reader->types.minimal)
+		    : apus_wire_type_hash_equal(&writer->types.complete, &reader->types.complete))
 		return APUS_POLICY_NONE;
 	if (reader->qos.consistency.kind == APUS_DISALLOW_TYPE_COERCION || !types->assignable)
 		return APUS_POLICY_TYPE;
@@ -47,7 +50,7 @@ static int type_mismatch(const struct apus_wire_endpoint_record *writer,
 
 	if (strcmp(writer_type, reader_type) != 0)
 		return APUS_POLICY_TYPE;
-	if (writer->types.minimal.kind && reader->types.minimal.kind)
+	if (apus_ctl_has_type_hash(writer) && apus_ctl_has_type_hash(reader))
 		return different_types(writer, reader, types);
 	if (apus_ctl_same_known_type(writer, reader))
 		return APUS_POLICY_NONE;
@@ -488,7 +491,8 @@ void apus_ctl_graph_apply(struct apus_ctl_graph *g, struct apus_ctl_endpoint *en
 		enum apus_ctl_room room = APUS_CTL_HAS_ROOM;
 
 		if (!endpoint->participant->proved || !other->participant->proved ||
-		    !admits(endpoint, other) || !admits(other, endpoint))
+		    !admits(endpoint, other) || !admits(other, endpoint) ||
+		    apus_ctl_graph_is_unsettled(g, endpoint, other))
 			continue;
 		if (policy != APUS_POLICY_NONE) {
 			apus_ctl_graph_warn_mismatch(g, endpoint, other, policy);
@@ -581,6 +585,34 @@ void apus_ctl_graph_types_changed(struct apus_ctl_graph *g)
 			apus_ctl_graph_apply(g, e,
 					     apus_ctl_graph_judge(g, e->group, e->record, true, e));
 	}
+}
+
+static bool is_misfit(const struct apus_ctl_graph *g, const struct apus_ctl_match *m)
+{
+	const struct apus_ctl_endpoint *w = endpoint_at(g, m->writer),
+				       *r = endpoint_at(g, m->reader);
+	const struct apus_ctl_type_rule *rule = &g->config.types;
+	char why[APUS_CTL_EXPLAIN_BYTES];
+
+	return apus_ctl_graph_type_conflict(g, w, r) ||
+	       (rule->explain && rule->explain(rule->user, w->record, r->record, why));
+}
+
+void apus_ctl_graph_end_misfits(struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint)
+{
+	apus_ctl_graph_unmatch(g, endpoint, is_misfit, false);
+	apus_ctl_graph_refill(g);
+}
+
+void apus_ctl_graph_settle_type(struct apus_ctl_graph *g, struct apus_ctl_endpoint *writer,
+				const struct apus_type *type)
+{
+	writer->is_settled = true;
+	writer->has_narrow_enum = type && apus_wire_has_narrow_enum(type);
+	writer->has_wide_text = type && apus_wire_has_wide_text(type);
+	apus_ctl_graph_end_misfits(g, writer);
+	apus_ctl_graph_apply(g, writer,
+			     apus_ctl_graph_judge(g, writer->group, writer->record, false, writer));
 }
 
 void apus_ctl_graph_mark_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,

@@ -185,7 +185,7 @@ static const char *type_problem(const struct apus_ctl_type_rule *rule,
 				const struct apus_wire_endpoint_record *writer,
 				const struct apus_wire_endpoint_record *reader, char *why)
 {
-	if (!writer->types.minimal.kind || !reader->types.minimal.kind)
+	if (!apus_ctl_has_type_hash(writer) || !apus_ctl_has_type_hash(reader))
 		return reader->qos.consistency.force_type_validation
 			       ? "one side announces no type information, and the reader sets "
 				 "force_type_validation"
@@ -198,7 +198,9 @@ static const char *type_problem(const struct apus_ctl_type_rule *rule,
 /* How to get a match although a rule of assignability fails. */
 static const char *override_of(const char *why)
 {
-	return strstr(why, "in their id or their name")
+	if (strstr(why, " in XCDR1"))
+		return "; set the writer's QoS representation=xcdr2, or use the same IDL on both sides";
+	return strstr(why, " is named ") || strstr(why, " has the id ")
 		       ? "; use the same IDL on both sides, or override with the reader's QoS ignore_member_names=on"
 		       : "; use the same IDL on both sides, or match by name with the setting announce_types = never";
 }

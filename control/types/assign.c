@@ -18,8 +18,12 @@
 /* Aliases of aliases, bases of bases. */
 #define CHAIN_MAX 16
 #define PAIRS_MAX 512
+/* The part of a reason that names the members. */
+#define PATH_BYTES 96
 /* Comparisons of labels of unions, which are as many as they have times as many. */
 #define LABEL_WORK_MAX ((uint64_t)1 << 24)
+
+#define NO_LENGTH "a nested type cannot grow in XCDR1"
 
 /* What the keys of a struct are to the comparison. */
 enum keys {
@@ -33,14 +37,19 @@ enum keys {
 struct pair {
 	struct apus_wire_type_hash t1, t2;
 	enum keys keys;
+	bool is_followed;
 };
 
 struct context {
 	const struct apus_ctl_types *types;
 	const struct apus_type_consistency *policy;
-	bool missing;
+	bool is_xcdr1, by_layout; /* see enum apus_ctl_assign_flag */
+	bool is_followed; /* XCDR1: only the end of the present value shows where the next one starts */
+	bool missing, is_beyond_limit;
 	char *why;
-	uint32_t path[DEPTH_MAX]; /* ids of the members that lead to the present place */
+	char ids[2][12]; /* see name_of() */
+	uint32_t id_count;
+	const struct apus_wire_type_member *path[DEPTH_MAX]; /* what leads to the present place */
 	uint32_t path_length;
 	uint32_t depth;
 	uint64_t label_work;
@@ -61,25 +70,49 @@ struct view {
 
 /* ---- reasons ------------------------------------------------------------------------------------ */
 
+/* A minimal object has only a hash of the name. Looking that up is slow, so it is done only for a reason. */
+static const char *known_name(const struct context *c, const struct apus_wire_type_member *m)
+{
+	return m->name || !c->why ? m->name : apus_ctl_types_member_name(c->types, m->name_hash);
+}
+
+/* The name of a member, or else its id. Two results are valid at a time. */
+static const char *name_of(struct context *c, const struct apus_wire_type_member *m)
+{
+	const char *name = known_name(c, m);
+	char *id;
+
+	if (name)
+		return name;
+	id = c->ids[c->id_count++ % 2];
+	snprintf(id, sizeof(c->ids[0]), "%u", m->id);
+	return id;
+}
+
 /* Keeps the first reason, behind the path to it. Returns false, so that it can end a rule. */
 __attribute__((format(printf, 2, 3))) static bool no(struct context *c, const char *format, ...)
 {
+	char path[PATH_BYTES] = "", rule[APUS_CTL_ASSIGN_WHY_BYTES - PATH_BYTES - 2];
 	size_t at = 0;
 	va_list args;
 
 	if (!c->why || c->why[0] != '\0')
 		return false;
-	for (uint32_t i = 0; i < c->path_length && at < APUS_CTL_ASSIGN_WHY_BYTES; i++)
-		at += (size_t)snprintf(c->why + at, APUS_CTL_ASSIGN_WHY_BYTES - at, "%s%u",
-				       i ? "." : "member ", c->path[i]);
-	if (c->path_length && at < APUS_CTL_ASSIGN_WHY_BYTES)
-		at += (size_t)snprintf(c->why + at, APUS_CTL_ASSIGN_WHY_BYTES - at, ": ");
-	if (at >= APUS_CTL_ASSIGN_WHY_BYTES)
-		return false;
 	va_start(args, format);
-	vsnprintf(c->why + at, APUS_CTL_ASSIGN_WHY_BYTES - at, format, args);
+	vsnprintf(rule, sizeof(rule), format, args);
 	va_end(args);
+	for (uint32_t i = 0; i < c->path_length && at < sizeof(path); i++)
+		at += (size_t)snprintf(path + at, sizeof(path) - at, "%s%s", i ? "." : "member ",
+				       name_of(c, c->path[i]));
+	snprintf(c->why, APUS_CTL_ASSIGN_WHY_BYTES, "%s%s%s", path, at ? ": " : "", rule);
 	return false;
+}
+
+/* Ends a comparison that has found no difference yet. */
+static bool beyond_limit(struct context *c, const char *reason)
+{
+	c->is_beyond_limit = true;
+	return no(c, "%s", reason);
 }
 
 static const char *kind_name(uint8_t kind)
@@ -155,7 +188,7 @@ static bool resolve(struct context *c, const struct apus_wire_type_ref *ref, str
 		}
 		ref = o->inner;
 	}
-	return no(c, "too many aliases of aliases");
+	return beyond_limit(c, "too many aliases of aliases");
 }
 
 /* ---- comparing ---------------------------------------------------------------------------------- */
@@ -205,7 +238,8 @@ static bool strongly_assignable(struct context *c, const struct apus_wire_type_r
 		return true;
 	if (!assignable(c, r1, r2, keys))
 		return false;
-	return is_delimited(c, r2) || equivalent(c, r1, r2) ||
+	/* A final type that has come so far has the same members, each of which has passed this test. */
+	return c->by_layout || is_delimited(c, r2) || equivalent(c, r1, r2) ||
 	       no(c, "a final type differs where its end must be found");
 }
 
@@ -265,6 +299,9 @@ static bool extensibility_agrees(struct context *c, const struct view *t1, const
 	uint16_t e1 = t1->object->flags & APUS_TYPE_EXTENSIBILITY;
 	uint16_t e2 = t2->object->flags & APUS_TYPE_EXTENSIBILITY;
 
+	/* Interop: a type that states none is appendable to Fast DDS-Gen 4, and final to idlc 0.10. */
+	if (c->by_layout && c->is_xcdr1 && !((e1 | e2) & APUS_TYPE_MUTABLE))
+		return true;
 	return e1 == e2 || no(c, "the extensibility differs");
 }
 
@@ -296,16 +333,23 @@ static bool too_many(struct context *c, const struct apus_wire_type_object *a,
 {
 	if (a->member_count <= MEMBERS_MAX && b->member_count <= MEMBERS_MAX)
 		return false;
-	no(c, "a type has more than %d members", MEMBERS_MAX);
+	beyond_limit(c, "a type has more than 256 members");
 	return true;
+}
+
+static unsigned enum_bytes(const struct apus_wire_type_object *o)
+{
+	return o->bit_bound == 0 || o->bit_bound > 16 ? 4 : o->bit_bound > 8 ? 2 : 1;
 }
 
 static bool enums(struct context *c, const struct view *t1, const struct view *t2)
 {
 	const struct apus_wire_type_object *a = t1->object, *b = t2->object;
-	bool final = a->flags & APUS_TYPE_FINAL, clash = false, all = true;
+	bool final = !c->by_layout && (a->flags & APUS_TYPE_FINAL), clash = false, all = true;
 
-	if (too_many(c, a, b) || !extensibility_agrees(c, t1, t2))
+	if (enum_bytes(a) != enum_bytes(b))
+		return no(c, "the enums have %u and %u bytes", enum_bytes(a), enum_bytes(b));
+	if (too_many(c, a, b) || !(c->by_layout || extensibility_agrees(c, t1, t2)))
 		return false;
 	for (uint32_t i = 0; i < a->member_count; i++)
 		all &= has_literal(b, &a->members[i], &clash);
@@ -335,7 +379,7 @@ static bool collect(struct context *c, const struct apus_wire_type_object *o, st
 	out->count = 0;
 	for (;; o = base.object) {
 		if (length == CHAIN_MAX)
-			return no(c, "too many bases of bases");
+			return beyond_limit(c, "too many bases of bases");
 		chain[length++] = o;
 		if (!o->inner)
 			break;
@@ -347,7 +391,7 @@ static bool collect(struct context *c, const struct apus_wire_type_object *o, st
 	while (length-- > 0)
 		for (uint32_t i = 0; i < chain[length]->member_count; i++) {
 			if (out->count == MEMBERS_MAX)
-				return no(c, "a struct has more than %d members", MEMBERS_MAX);
+				return beyond_limit(c, "a struct has more than 256 members");
 			out->at[out->count++] = &chain[length]->members[i];
 		}
 	return true;
@@ -373,6 +417,19 @@ static const struct apus_wire_type_member *find_id(const struct members *m, uint
 	return NULL;
 }
 
+/* Two members have the same id or the same name, and not both. */
+static bool half_agree(struct context *c, const struct apus_wire_type_member *m1,
+		       const struct apus_wire_type_member *m2)
+{
+	const char *name1 = known_name(c, m1), *name2 = known_name(c, m2);
+
+	if (same_name(m1, m2))
+		return no(c, "member %s has the id %u for the reader, and %u for the writer",
+			  name_of(c, m1), m1->id, m2->id);
+	return no(c, "member %u is named %s by the reader, and %s by the writer", m1->id,
+		  name1 ? name1 : "otherwise", name2 ? name2 : "otherwise");
+}
+
 static bool names_agree(struct context *c, const struct members *t1, const struct members *t2)
 {
 	if (c->policy->ignore_member_names)
@@ -380,10 +437,7 @@ static bool names_agree(struct context *c, const struct members *t1, const struc
 	for (uint32_t i = 0; i < t1->count; i++)
 		for (uint32_t j = 0; j < t2->count; j++)
 			if ((t1->at[i]->id == t2->at[j]->id) != same_name(t1->at[i], t2->at[j]))
-				return no(
-					c,
-					"members %u and %u agree in their id or their name, not in both",
-					t1->at[i]->id, t2->at[j]->id);
+				return half_agree(c, t1->at[i], t2->at[j]);
 	return true;
 }
 
@@ -397,10 +451,10 @@ static bool has_needed(struct context *c, const struct members *of, const struct
 		if (find_id(in, m->id))
 			continue;
 		if (keys != KEYS_ERASED && (m->flags & APUS_MEMBER_KEY))
-			return no(c, "only the %s has key member %u", whose, m->id);
+			return no(c, "only the %s has key member %s", whose, name_of(c, m));
 		if ((m->flags & APUS_MEMBER_MUST_UNDERSTAND) && !(m->flags & APUS_MEMBER_OPTIONAL))
-			return no(c, "only the %s has member %u, which must be understood", whose,
-				  m->id);
+			return no(c, "only the %s has member %s, which must be understood", whose,
+				  name_of(c, m));
 	}
 	return true;
 }
@@ -410,15 +464,19 @@ static bool order_agrees(struct context *c, const struct members *t1, const stru
 			 bool final)
 {
 	uint32_t count = t1->count < t2->count ? t1->count : t2->count;
+	const bool is_writers = t2->count > count;
 
-	if (final && t1->count != t2->count)
-		return no(c, "final types have %u and %u members", t1->count, t2->count);
+	if ((final || c->is_followed) && t1->count != t2->count)
+		return no(c, "only the %s has member %s, and %s", is_writers ? "writer" : "reader",
+			  name_of(c, (is_writers ? t2 : t1)->at[count]),
+			  final ? "the type is final" : NO_LENGTH);
 	for (uint32_t i = 0; i < count; i++) {
 		if (t1->at[i]->id != t2->at[i]->id)
-			return no(c, "at place %u there are members %u and %u", i, t1->at[i]->id,
-				  t2->at[i]->id);
+			return no(c, "at place %u there are members %s and %s", i,
+				  name_of(c, t1->at[i]), name_of(c, t2->at[i]));
 		if ((t1->at[i]->flags ^ t2->at[i]->flags) & APUS_MEMBER_OPTIONAL)
-			return no(c, "member %u is optional on one side only", t1->at[i]->id);
+			return no(c, "member %s is optional on one side only",
+				  name_of(c, t1->at[i]));
 	}
 	return true;
 }
@@ -468,6 +526,7 @@ static bool member_types(struct context *c, const struct apus_wire_type_member *
 static bool common_members(struct context *c, const struct members *t1, const struct members *t2,
 			   bool strongly, enum keys keys)
 {
+	const bool is_followed = c->is_followed;
 	uint32_t common = 0;
 
 	for (uint32_t i = 0; i < t1->count; i++) {
@@ -476,7 +535,10 @@ static bool common_members(struct context *c, const struct members *t1, const st
 		if (!m2)
 			continue;
 		common++;
-		c->path[c->path_length++] = m2->id;
+		c->path[c->path_length++] = t1->at[i];
+		/* An optional member, or one of a mutable struct, has a header with its length. */
+		c->is_followed = c->is_xcdr1 && strongly && !(m2->flags & APUS_MEMBER_OPTIONAL) &&
+				 (is_followed || i + 1 < t1->count || i + 1 < t2->count);
 		if (!member_types(c, t1->at[i], m2, strongly, keys))
 			return false;
 		c->path_length--;
@@ -506,8 +568,8 @@ static bool compare_structs(struct context *c, const struct view *v1, const stru
 	if (c->policy->prevent_type_widening)
 		for (uint32_t i = 0; i < m[1].count; i++)
 			if (!find_id(&m[0], m[1].at[i]->id))
-				return no(c, "the writer's type is wider: member %u",
-					  m[1].at[i]->id);
+				return no(c, "the writer's type is wider: member %s",
+					  name_of(c, m[1].at[i]));
 	return common_members(c, &m[0], &m[1], !mutable, keys);
 }
 
@@ -555,7 +617,7 @@ static bool selected_types(struct context *c, const struct apus_wire_type_member
 {
 	if (!m1 || !m2)
 		return true;
-	c->path[c->path_length++] = m2->id;
+	c->path[c->path_length++] = m1;
 	if (!assignable(c, m1->type, m2->type, KEYS_ERASED))
 		return false;
 	c->path_length--;
@@ -575,9 +637,10 @@ static bool labels(struct context *c, const struct apus_wire_type_object *of, bo
 
 			if (o && has_label(o, label))
 				*common = true;
-			else if (strictly)
-				return no(c, "only the %s's union has label %d",
-					  of_t1 ? "reader" : "writer", label);
+			else if (strictly || (c->is_followed && !of_t1))
+				return no(c, "only the %s's union has label %d%s",
+					  of_t1 ? "reader" : "writer", label,
+					  strictly ? "" : ", and " NO_LENGTH);
 			if (!selected_types(c, of_t1 ? m : o, of_t1 ? o : m))
 				return false;
 		}
@@ -605,8 +668,7 @@ static bool union_names(struct context *c, const struct apus_wire_type_object *a
 		for (uint32_t j = 0; j < b->member_count; j++)
 			if ((a->members[i].id + shift_a == b->members[j].id + shift_b) !=
 			    same_name(&a->members[i], &b->members[j]))
-				return no(c, "union members %u and %u agree in id or name only",
-					  a->members[i].id, b->members[j].id);
+				return half_agree(c, &a->members[i], &b->members[j]);
 	return true;
 }
 
@@ -629,7 +691,8 @@ static bool unions(struct context *c, const struct view *v1, const struct view *
 		return false;
 	c->label_work += label_count(a) * label_count(b);
 	if (c->label_work > LABEL_WORK_MAX)
-		return no(c, "the types are too large to compare");
+		return beyond_limit(c, "the types are too large to compare");
+	c->is_followed &= !(a->flags & APUS_TYPE_MUTABLE);
 	if ((a->inner_flags ^ b->inner_flags) & APUS_MEMBER_KEY)
 		return no(c, "the discriminator is a key on one side only");
 	if (!union_names(c, a, b) || !labels(c, a, true, b, final, &common) ||
@@ -646,7 +709,7 @@ static bool unions(struct context *c, const struct view *v1, const struct view *
 static bool is_settled(struct context *c, const struct view *t1, const struct view *t2,
 		       enum keys keys, bool *full)
 {
-	struct pair pair = {t1->hash, t2->hash, keys};
+	struct pair pair = {t1->hash, t2->hash, keys, c->is_followed};
 
 	*full = false;
 	if (t1->hash.kind == APUS_WIRE_EK_NONE || t2->hash.kind == APUS_WIRE_EK_NONE)
@@ -656,7 +719,7 @@ static bool is_settled(struct context *c, const struct view *t1, const struct vi
 	for (uint32_t i = 0; i < c->pair_count; i++)
 		if (apus_wire_type_hash_equal(&c->pairs[i].t1, &pair.t1) &&
 		    apus_wire_type_hash_equal(&c->pairs[i].t2, &pair.t2) &&
-		    c->pairs[i].keys == keys)
+		    c->pairs[i].keys == keys && c->pairs[i].is_followed == c->is_followed)
 			return true;
 	*full = c->pair_count == PAIRS_MAX;
 	if (!*full)
@@ -738,6 +801,7 @@ static bool compare(struct context *c, const struct view *t1, const struct view 
 	if (plain_kind(t1->kind) != plain_kind(t2->kind))
 		return no(c, "the reader has %s, the writer %s", kind_name(t1->kind),
 			  kind_name(t2->kind));
+	c->is_followed |= c->is_xcdr1 && t1->element;
 	switch (t1->kind) {
 	case APUS_TK_STRING8:
 	case APUS_TK_STRING16: return strings(c, t1, t2);
@@ -748,7 +812,8 @@ static bool compare(struct context *c, const struct view *t1, const struct view 
 	case APUS_TK_BITMASK: return bitmasks(c, t1, t2);
 	case APUS_TK_STRUCTURE: return structs(c, t1, t2, keys);
 	case APUS_TK_UNION: return unions(c, t1, t2);
-	case APUS_TK_COMPONENT: return no(c, "types that refer to each other are not compared");
+	case APUS_TK_COMPONENT:
+		return beyond_limit(c, "types that refer to each other are not compared");
 	default: return true; /* primitives of one kind */
 	}
 }
@@ -756,6 +821,7 @@ static bool compare(struct context *c, const struct view *t1, const struct view 
 static bool assignable(struct context *c, const struct apus_wire_type_ref *r1,
 		       const struct apus_wire_type_ref *r2, enum keys keys)
 {
+	const bool is_followed = c->is_followed;
 	struct view t1, t2;
 	bool full, good;
 
@@ -764,10 +830,11 @@ static bool assignable(struct context *c, const struct apus_wire_type_ref *r1,
 	if (is_settled(c, &t1, &t2, keys, &full))
 		return true;
 	if (full || c->depth == DEPTH_MAX)
-		return no(c, "the types are too large to compare");
+		return beyond_limit(c, "the types are too large to compare");
 	c->depth++;
 	good = compare(c, &t1, &t2, keys);
 	c->depth--;
+	c->is_followed = is_followed;
 	return good;
 }
 
@@ -775,15 +842,19 @@ enum apus_ctl_assignability apus_ctl_types_assignable(const struct apus_ctl_type
 						      const struct apus_wire_type_hash *reader,
 						      const struct apus_wire_type_hash *writer,
 						      const struct apus_type_consistency *policy,
-						      char *why_out)
+						      unsigned flags, char *why_out)
 {
 	struct apus_wire_type_ref r1 = {.kind = reader->kind, .hash = *reader};
 	struct apus_wire_type_ref r2 = {.kind = writer->kind, .hash = *writer};
-	struct context c = {.types = types, .policy = policy, .why = why_out};
+	struct context c = {.types = types,
+			    .policy = policy,
+			    .is_xcdr1 = flags & APUS_CTL_ASSIGN_XCDR1,
+			    .by_layout = flags & APUS_CTL_ASSIGN_BY_LAYOUT,
+			    .why = why_out};
 
 	if (why_out)
 		why_out[0] = '\0';
-	if (assignable(&c, &r1, &r2, KEYS_COUNT))
+	if (assignable(&c, &r1, &r2, KEYS_COUNT) || (c.by_layout && c.is_beyond_limit))
 		return APUS_CTL_ASSIGNABLE;
 	return c.missing ? APUS_CTL_TYPES_MISSING : APUS_CTL_NOT_ASSIGNABLE;
 }

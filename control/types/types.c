@@ -117,6 +117,7 @@ static void set_state(struct apus_ctl_types *t, struct entry *e, enum state stat
 {
 	t->wanted_count -= e->state == WANTED;
 	t->wanted_count += state == WANTED;
+	t->news |= e->state == WANTED && state == GIVEN_UP;
 	e->state = state;
 }
 
@@ -360,6 +361,18 @@ bool apus_ctl_types_bytes(const struct apus_ctl_types *t, const struct apus_wire
 	*object_out = e->bytes;
 	*object_bytes_out = e->byte_count;
 	return true;
+}
+
+const char *apus_ctl_types_member_name(const struct apus_ctl_types *t, const uint8_t name_hash[4])
+{
+	for (uint32_t i = 0; i < t->unused; i++)
+		for (uint32_t j = 0; j < t->entries[i].object.member_count; j++) {
+			const struct apus_wire_type_member *m = &t->entries[i].object.members[j];
+
+			if (m->name && memcmp(m->name_hash, name_hash, sizeof(m->name_hash)) == 0)
+				return m->name;
+		}
+	return NULL;
 }
 
 struct apus_wire_type_hash apus_ctl_types_minimal_of(const struct apus_ctl_types *t,

@@ -66,6 +66,9 @@ const struct apus_wire_type_object *apus_ctl_types_get(const struct apus_ctl_typ
 bool apus_ctl_types_bytes(const struct apus_ctl_types *types,
 			  const struct apus_wire_type_hash *hash, const uint8_t **object_out,
 			  uint32_t *object_bytes_out);
+/** The member name with this hash in any complete object, or NULL. Lives as an object does. Cost: linear in all members. */
+const char *apus_ctl_types_member_name(const struct apus_ctl_types *types,
+				       const uint8_t name_hash[4]);
 /** The minimal hash that goes with a complete one of a local type; kind NONE if that is not known. */
 struct apus_wire_type_hash apus_ctl_types_minimal_of(const struct apus_ctl_types *types,
 						     const struct apus_wire_type_hash *complete);
@@ -117,8 +120,7 @@ int apus_ctl_types_learn(struct apus_ctl_types *types, const struct apus_wire_ty
 /** Grows with each object learnt or dropped: results that depend on objects hold as long as it is the same. */
 uint64_t apus_ctl_types_version(const struct apus_ctl_types *types);
 
-/** True once after an object became known that had been wanted, learnt or our own: what had waited for it is to be
- *  judged again. */
+/** True once after a wanted object became known or was given up: what had waited for it is to be judged again. */
 bool apus_ctl_types_news(struct apus_ctl_types *types);
 
 /**

@@ -148,6 +148,16 @@ APUS_API void apus_type_free(const struct apus_type *type);
 /** Writes the scoped name that the type has in the text of apus_type_to_idl(). Returns as that call. Any thread. */
 APUS_API int apus_type_idl_name(const struct apus_type *type, char *text_out, size_t text_bytes);
 
+/* ---- internal: for the recorder and the store ---- */
+
+/** From now on, raw readers with is_recorder or defers_acks match a writer of Fast DDS only after
+ *  apus_raw_settle_type(). Call it before they are created. Any thread. NULL is ignored. */
+APUS_API void apus_raw_await_types(struct apus_participant *participant);
+/** Names the type with which the caller converts a remote writer's samples; NULL: none. Those readers then match
+ *  the writer, unless a conversion could misread it. Keeps no pointer, and ignores an unknown writer. Any thread. */
+APUS_API void apus_raw_settle_type(struct apus_participant *participant,
+				   const struct apus_guid *writer, const struct apus_type *type);
+
 #ifdef __cplusplus
 }
 #endif

@@ -59,7 +59,7 @@ static void try_object(const uint8_t *data, size_t size, uint8_t kind)
 	if (apus_ctl_types_learn(types, &hash, data, size, &from, now)) {
 		require(apus_ctl_types_get(types, &hash) != NULL);
 		apus_ctl_types_closure(types, &hash, &from, now);
-		require(apus_ctl_types_assignable(types, &hash, &hash, &policy, why) !=
+		require(apus_ctl_types_assignable(types, &hash, &hash, &policy, 0, why) !=
 			APUS_CTL_NOT_ASSIGNABLE);
 		if (kind == APUS_WIRE_EK_COMPLETE)
 			try_build(types, &hash);
@@ -106,7 +106,10 @@ static void try_mapping(const uint8_t *data, size_t size)
 				continue;
 			if (!first.kind)
 				first = hash;
-			apus_ctl_types_assignable(types, &first, &hash, &policy, NULL);
+			apus_ctl_types_assignable(types, &first, &hash, &policy, 0, NULL);
+			apus_ctl_types_assignable(types, &first, &hash, &policy,
+						  APUS_CTL_ASSIGN_XCDR1 | APUS_CTL_ASSIGN_BY_LAYOUT,
+						  (char[APUS_CTL_ASSIGN_WHY_BYTES]){0});
 			try_build(types, &hash);
 		}
 	apus_ctl_types_destroy(types);

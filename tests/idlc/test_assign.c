@@ -26,7 +26,7 @@ static const struct apus_type *const shapes[] = {
 };
 #define SHAPE_COUNT (sizeof(shapes) / sizeof(shapes[0]))
 
-enum policy { USUAL, SEQUENCES, STRINGS, NO_NAMES, NO_WIDENING };
+enum policy { USUAL, SEQUENCES, STRINGS, NO_NAMES, NO_WIDENING, XCDR1, LAYOUT_1, LAYOUT_2 };
 
 static struct apus_type_consistency policy_of(enum policy p)
 {
@@ -66,12 +66,16 @@ static enum apus_ctl_assignability compare(struct apus_ctl_types *types,
 {
 	struct apus_wire_type_information r = information_of(reader), w = information_of(writer);
 	struct apus_type_consistency consistency = policy_of(policy);
+	const unsigned flags = (policy == XCDR1 || policy == LAYOUT_1 ? APUS_CTL_ASSIGN_XCDR1 : 0) |
+			       (policy >= LAYOUT_1 ? APUS_CTL_ASSIGN_BY_LAYOUT : 0);
 	enum apus_ctl_assignability minimal, complete;
 
 	assert_int_equal(apus_ctl_types_add_local(types, reader), 0);
 	assert_int_equal(apus_ctl_types_add_local(types, writer), 0);
-	complete = apus_ctl_types_assignable(types, &r.complete, &w.complete, &consistency, why);
-	minimal = apus_ctl_types_assignable(types, &r.minimal, &w.minimal, &consistency, why);
+	complete = apus_ctl_types_assignable(types, &r.complete, &w.complete, &consistency, flags,
+					     why);
+	minimal =
+		apus_ctl_types_assignable(types, &r.minimal, &w.minimal, &consistency, flags, why);
 	assert_int_equal(minimal, complete);
 	return minimal;
 }
@@ -84,33 +88,33 @@ static const struct {
 	const char *why; /* NULL: assignable */
 } table[] = {
 	{T(F1), T(F1), USUAL, NULL},
-	{T(F1), T(F_renamed), USUAL, "members 1 and 1 agree"},
+	{T(F1), T(F_renamed), USUAL, "member 1 is named b by the reader, and c by the writer"},
 	{T(F1), T(F_renamed), NO_NAMES, NULL},
-	{T(F1), T(F_longer), USUAL, "final types have 2 and 3 members"},
-	{T(F_longer), T(F1), USUAL, "final types have 3 and 2 members"},
+	{T(F1), T(F_longer), USUAL, "only the writer has member c, and the type is final"},
+	{T(F_longer), T(F1), USUAL, "only the reader has member c, and the type is final"},
 	{T(A1), T(A_longer), USUAL, NULL},
 	{T(A_longer), T(A1), USUAL, NULL},
-	{T(A1), T(A_longer), NO_WIDENING, "the writer's type is wider: member 2"},
+	{T(A1), T(A_longer), NO_WIDENING, "the writer's type is wider: member s"},
 	{T(A_longer), T(A1), NO_WIDENING, NULL},
-	{T(A1), T(A_retyped), USUAL, "member 1: the reader has long, the writer double"},
-	{T(A1), T(A_renamed), USUAL, "members 1 and 1 agree"},
+	{T(A1), T(A_retyped), USUAL, "member a: the reader has long, the writer double"},
+	{T(A1), T(A_renamed), USUAL, "is named a by the reader, and b by the writer"},
 	{T(A1), T(A_renamed), NO_NAMES, NULL},
-	{T(A1), T(A_optional), USUAL, "member 1 is optional on one side only"},
-	{T(A1), T(A_swapped), USUAL, "at place 0 there are members 0 and 1"},
-	{T(A1), T(A_keyless), USUAL, "member 0: it is a key on one side only"},
-	{T(A_keyless), T(A1), USUAL, "member 0: it is a key on one side only"},
-	{T(A1), T(A_two_keys), USUAL, "member 1: it is a key on one side only"},
+	{T(A1), T(A_optional), USUAL, "member a is optional on one side only"},
+	{T(A1), T(A_swapped), USUAL, "at place 0 there are members k and a"},
+	{T(A1), T(A_keyless), USUAL, "member k: it is a key on one side only"},
+	{T(A_keyless), T(A1), USUAL, "member k: it is a key on one side only"},
+	{T(A1), T(A_two_keys), USUAL, "member a: it is a key on one side only"},
 	{T(A1), T(M1), USUAL, "the extensibility differs"},
 	{T(M1), T(M_longer), USUAL, NULL},
 	{T(M_longer), T(M1), USUAL, NULL},
-	{T(M1), T(M_longer), NO_WIDENING, "wider: member 3"},
-	{T(M1), T(M_apart), USUAL, "only the reader has key member 1"},
-	{T(M_apart), T(M1), USUAL, "only the writer has key member 1"},
-	{T(M1), T(M_needed), USUAL, "only the writer has member 4, which must be understood"},
-	{T(M_needed), T(M1), USUAL, "only the reader has member 4, which must be understood"},
-	{T(M1), T(M_more_keys), USUAL, "only the writer has key member 6"},
+	{T(M1), T(M_longer), NO_WIDENING, "wider: member s"},
+	{T(M1), T(M_apart), USUAL, "only the reader has key member k"},
+	{T(M_apart), T(M1), USUAL, "only the writer has key member k"},
+	{T(M1), T(M_needed), USUAL, "only the writer has member mu, which must be understood"},
+	{T(M_needed), T(M1), USUAL, "only the reader has member mu, which must be understood"},
+	{T(M1), T(M_more_keys), USUAL, "only the writer has key member l"},
 	{T(String8), T(String16), USUAL, NULL},
-	{T(String8), T(String16), STRINGS, "member 0: the reader's string bound 8 is below"},
+	{T(String8), T(String16), STRINGS, "member s: the reader's string bound 8 is below"},
 	{T(String16), T(String8), STRINGS, NULL},
 	{T(StringAny), T(String8), STRINGS, NULL},
 	{T(String8), T(StringAny), STRINGS, "string bound 8 is below"},
@@ -120,16 +124,16 @@ static const struct {
 	{T(Sequence4), T(String8), USUAL, "the reader has a sequence, the writer string"},
 	{T(Key8), T(Key16), USUAL, "the bound 8 of the reader's key is below the writer's (16)"},
 	{T(Key16), T(Key8), USUAL, NULL},
-	{T(Array3), T(Array4), USUAL, "member 0: the dimensions of an array differ"},
+	{T(Array3), T(Array4), USUAL, "member a: the dimensions of an array differ"},
 	{T(Array3), T(Array3x2), USUAL, "the dimensions of an array differ"},
 	{T(HoldsEnum), T(HoldsOctet), USUAL, "the reader has an enum, the writer octet"},
 	{T(HoldsB12), T(HoldsB20), USUAL, "the bitmasks have 12 and 20 bits"},
-	{T(HoldsNF1), T(HoldsNF2), USUAL, "member 0: final types have 1 and 2 members"},
+	{T(HoldsNF1), T(HoldsNF2), USUAL, "member n: only the writer has member b"},
 	{T(HoldsNA1), T(HoldsNA2), USUAL, NULL},
 	{T(HoldsNA2), T(HoldsNA1), USUAL, NULL},
-	{T(HoldsNA1), T(HoldsNA2), NO_WIDENING, "member 0: the writer's type is wider: member 1"},
+	{T(HoldsNA1), T(HoldsNA2), NO_WIDENING, "member n: the writer's type is wider: member b"},
 	{T(HoldsNK1), T(HoldsNK2), USUAL, NULL},
-	{T(KeyNK1), T(KeyNK2), USUAL, "member 0:"},
+	{T(KeyNK1), T(KeyNK2), USUAL, "member n:"},
 	{T(ManyNA1), T(ManyNA2), USUAL, NULL},
 	{T(HoldsU1), T(HoldsU_longer), USUAL, NULL},
 	{T(HoldsU_longer), T(HoldsU1), USUAL, NULL},
@@ -140,9 +144,26 @@ static const struct {
 	{T(A1), T(Derived), USUAL, NULL},
 	{T(Derived), T(A1), USUAL, NULL},
 	{T(Base), T(Derived), USUAL, NULL},
-	{T(Base), T(Derived), NO_WIDENING, "wider: member 1"},
+	{T(Base), T(Derived), NO_WIDENING, "wider: member a"},
 	{T(A1), T(Aliased), USUAL, NULL},
 	{T(Aliased), T(A1), USUAL, NULL},
+	{T(HoldsEnum), T(HoldsEnum8), USUAL, "member e: the enums have 4 and 1 bytes"},
+	{T(A1), T(A_longer), XCDR1, NULL},
+	{T(HoldsNA1), T(HoldsNA2), XCDR1, "member n: only the writer has member b, and a nested"},
+	{T(HoldsNA2), T(HoldsNA1), XCDR1, "member n: only the reader has member b, and a nested"},
+	{T(ManyNA1), T(ManyNA2), XCDR1, "cannot grow in XCDR1"},
+	{T(EndsNA1), T(EndsNA2), XCDR1, NULL},
+	{T(ListsNA1), T(ListsNA2), XCDR1, NULL},
+	{T(HoldsU1), T(HoldsU_longer), XCDR1, NULL},
+	{T(ManyU1), T(ManyU_longer), XCDR1, "label 3, and a nested type cannot grow"},
+	{T(ManyU_longer), T(ManyU1), XCDR1, NULL},
+	{T(F1), T(F1_appendable), XCDR1, "the extensibility differs"},
+	{T(F1), T(F1_appendable), LAYOUT_1, NULL},
+	{T(F1), T(F1_appendable), LAYOUT_2, "the extensibility differs"},
+	{T(A1), T(M1), LAYOUT_1, "the extensibility differs"},
+	{T(HoldsNF1), T(HoldsNA1), LAYOUT_1, NULL},
+	{T(HoldsNA1), T(HoldsNF2), LAYOUT_1, "only the writer has member b"},
+	{T(A1), T(A_retyped), LAYOUT_1, "member a: the reader has long"},
 };
 
 static void test_rules(void **state)
@@ -245,7 +266,7 @@ static void test_missing(void **state)
 
 	(void)state;
 	assert_int_equal(apus_ctl_types_add_local(types, T(A1)), 0);
-	assert_int_equal(apus_ctl_types_assignable(types, &r.minimal, &w.minimal, &policy, NULL),
+	assert_int_equal(apus_ctl_types_assignable(types, &r.minimal, &w.minimal, &policy, 0, NULL),
 			 APUS_CTL_TYPES_MISSING);
 	apus_ctl_types_destroy(types);
 }

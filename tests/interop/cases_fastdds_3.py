@@ -141,16 +141,66 @@ def other_layout():
         equal(sub.events, [], "samples")
 
 
+def changed(world, old, new):
+    """The options for a changed copy of the recorded types."""
+    path = Path(world.directory, "other.idl")
+    text = Path(path_of("types.idl")).read_text(encoding="utf-8")
+    expect(old in text, "nothing to change")
+    path.write_text(text.replace(old, new), encoding="utf-8")
+    return "--idl", path
+
+
+@case("fastdds-3/other-type")
+def other_type():
+    """The peer's complete TypeObjects keep a reader and a writer from matching, and the first member is named."""
+    for name, old, new, cause in (
+            ("Pair", "long long b; long v;", "long long b; float v;", "member v: the "),
+            ("Triple", "octet c; long v;", "octet c; long w; long v;", "member 3 is named "),
+            ("Book", "string note;", "string note; long more;", "member levels: only the "),
+            ("Book", "BID, ASK", "ASK, BID", "member levels.side: enum literals")):
+        with World() as world:
+            peer, words = play(world, "echo.pcapng"), (*changed(world, old, new), "--type", name)
+            for command in (("sub", "echo_" + name, "--json"), ("pub", name, "--wait-matched", 1)):
+                process = world.apus(*command, *words, stdin=True)
+                process.wait_error(f"incompatible type {name}: {cause}")
+                equal(process.events, [], "samples")
+                process.kill()
+            expect(all(event["way"] == "sent" for event in peer.events), "the peer has got a sample")
+
+
+@case("fastdds-3/readable-type")
+def readable_type():
+    """Types match if their samples are the same, and also if the peer never provides its type."""
+    for name, old, new in (("Triple", "@appendable struct Triple", "@final struct Triple"),
+                           ("Book", "@final struct Level", "@appendable struct Level"),
+                           ("Renumbered", "@id(3) long v;", "@id(3) long v; @id(4) @optional long more;")):
+        with World() as world:
+            play(world, "echo.pcapng")
+            lines = read(world, name, *changed(world, old, new), "--type", name).wait(30)
+            for line in lines:
+                line["data"].pop("more", None)
+            check_read(lines, name)
+    with World() as world:
+        capture = Path(world.directory, "echo.pcapng")
+        # With another member name, no object has the hash that was announced.
+        capture.write_bytes(Path(path_of("echo.pcapng")).read_bytes().replace(b"\2\0\0\0v\0", b"\2\0\0\0u\0"))
+        play(world, capture)
+        words = changed(world, "@appendable struct Triple", "@final struct Triple")
+        check_read(read(world, "Triple", *words, "--type", "Triple").wait(30), "Triple")
+
+
 @case("fastdds-3/as-2.14-with-wchar")
 def unknown_character_size():
     """Without its version, the recorded peer announces what 2.12 to 2.14 do. Only the setting gives a match."""
     version, refusal = bytes.fromhex("0080 0400 03060200"), "set fast_dds.wchar_bytes to 2 for Fast CDR 2"
     written = {"a": 1, "b": 1, "v": "x", "w": "y"}
+    as_2_14 = Path(path_of("echo.pcapng")).read_bytes().replace(version, bytes(2) + version[2:])
+    wide = "@final struct Pair { @key long a; @key long long b; wchar v; wchar w; };\n"
     for size in ("auto", "2"):
         with World() as world:
             capture, idl = Path(world.directory, "echo.pcapng"), Path(world.directory, "wide.idl")
-            capture.write_bytes(Path(path_of("echo.pcapng")).read_bytes().replace(version, bytes(2) + version[2:]))
-            idl.write_text("@final struct Pair { @key long a; @key long long b; wchar v; wchar w; };\n")
+            capture.write_bytes(as_2_14)
+            idl.write_text(wide)
             play(world, capture)
             # The hashes of the recorded types would keep the pair apart, and version 2 has none.
             words = ("--idl", idl, "--set", "announce_types=never", "--set", "fast_dds.wchar_bytes=" + size)
@@ -164,6 +214,16 @@ def unknown_character_size():
                 process.wait_error(refusal)
                 expect("does not match" in process.errors and not process.events, "a match")
                 process.kill()
+    with World() as world:  # the recorder has made its reader for a type without wide text
+        Path(world.directory, "echo.pcapng").write_bytes(as_2_14)
+        Path(world.directory, "wide.idl").write_text(wide)
+        recorder = world.apus("record", "-o", Path(world.directory, "a.mcap"), "echo_Pair",
+                              "--idl", Path(world.directory, "wide.idl"))
+        recorder.wait_error("0 samples")  # it has the ports that the recorded peer sends to
+        world.apus("pub", "echo_Pair", "--idl", path_of("types.idl"), "--type", "Pair", "--wait-matched", 1,
+                   json.dumps(samples_of("Pair")[0])).wait(30)
+        play(world, Path(world.directory, "echo.pcapng"))
+        recorder.wait_error(refusal)
 
 
 @case("fastdds-3/record")

@@ -38,13 +38,11 @@ struct subscription {
 	struct publication publication; /* of the first writer */
 	bool has_hash; /* with a filter, each version of a type has its own reader */
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
-	bool has_unmarked;            /* under the lock */
-	const struct apus_type *type; /* likewise; stands in while a new writer's type is sought */
+	bool has_unmarked; /* under the lock */
 	/* The rest belongs to the polling thread. */
 	bool has_marked, has_held;
 	struct apus_raw_reader *reader;
 	struct apus_reader *placeholder; /* see introduce() */
-	struct apus_type unannounced;    /* the reader's type, if it needs a real one */
 	bool tried;
 	struct tap_losses losses;
 };
@@ -254,9 +252,9 @@ static struct source *make_source(const struct apus_graph_event *event)
 	s->unseen = apus_participant_info_unseen(event->participant);
 	s->is_of_store =
 		strncmp(event->participant->name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
+	s->is_of_fast_dds = strcmp(event->participant->vendor, "Fast DDS") == 0;
 	/* Fast DDS lays the types of ROS out as everyone does. */
-	s->has_dialect =
-		strcmp(event->participant->vendor, "Fast DDS") == 0 && !ros_owns_topic(e->topic);
+	s->has_dialect = s->is_of_fast_dds && !ros_owns_topic(e->topic);
 	s->sequencer = (struct sequencer){deliver, s};
 	ros_find_hash(data.user_data.data, s->ros_hash);
 	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
@@ -306,6 +304,7 @@ static void begin_source(struct tap *t, const struct apus_graph_event *event, st
 	}
 	s->sequencer.awaited = awaited_kinds(t, s);
 	s->carrier = former ? former->carrier : NULL;
+	s->type = former ? former->type : NULL; /* its match goes on through a change of QoS */
 	end_source(t, former, event);
 	/* A store drops duplicates by itself, and must see the history of a writer that returns. */
 	if (former && !(t->handler->on_original && event->change == APUS_GRAPH_APPEARED)) {
@@ -439,7 +438,7 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 		s->arrival = apus_raw_sample_arrival(sample);
 	}
 	if (s && s->has_dialect)
-		sample = apus_raw_sample_standard(sample, s->resolved ? s->type : sub->type);
+		sample = apus_raw_sample_standard(sample, s->type);
 	/* Once its own reader has begun, a plain one would bring a writer's changes ahead of their turn. */
 	if (s && sub == s->home && is_ordered(t, &s->publication.qos))
 		s->heeds_home_only = true;
@@ -541,18 +540,6 @@ static void end_introduction(struct subscription *sub)
 	sub->placeholder = NULL;
 }
 
-/* True if a type has a member whose width on the wire depends on how a Fast DDS program was built. */
-static bool has_uncertain_width(const struct apus_type *type)
-{
-	if (apus_type_is_wstring(type) || apus_type_is_wchar(type) ||
-	    (type->kind == APUS_KIND_ENUM && type->size_bytes < 4))
-		return true;
-	for (uint32_t i = 0; i < type->member_count; i++)
-		if (has_uncertain_width(type->members[i].type))
-			return true;
-	return type->element && has_uncertain_width(type->element);
-}
-
 static void subscribe(struct tap *t, const struct source *s)
 {
 	char names[QOS_PARTITIONS_MAX][NAME_BYTES];
@@ -591,14 +578,6 @@ static void subscribe(struct tap *t, const struct source *s)
 		qos.access_scope = APUS_SCOPE_GROUP;
 		qos.ordered_access = true;
 		o.subscriber = t->ordered;
-	}
-	/* With the real type, the library refuses a writer that it could misread, also a later one. Other
-	 * versions still match. */
-	if (s->type && !ros_owns_topic(o.topic) && has_uncertain_width(s->type)) {
-		sub->unannounced = *s->type;
-		sub->unannounced.type_information = sub->unannounced.type_mapping = NULL;
-		sub->unannounced.type_information_bytes = sub->unannounced.type_mapping_bytes = 0;
-		o.type = &sub->unannounced;
 	}
 	if (filter_applies(t, s)) {
 		o.type = s->type;
@@ -653,12 +632,18 @@ static void resolve(struct tap *t, struct source *s, const struct apus_type *typ
 	tap_lock(t);
 	s->type = type && apus_type_is_keyed(type) == s->publication.keyed ? type : NULL;
 	s->guessed = guessed;
-	s->home->type = s->type;
 	s->resolved = true;
 	/* The writer may have been frozen or out of reach. A change shows that it can answer again. */
 	s->awaits_change = guessed && s->has_hash && !s->has_sent && t->options->defers_acks;
 	pthread_cond_broadcast(&t->resolved);
 	tap_unlock(t);
+}
+
+/* Lets the readers match a writer of Fast DDS. So no sample arrives before the type that converts it. */
+static void admit(struct tap *t, const struct source *s, const struct apus_type *type)
+{
+	if (s->is_of_fast_dds)
+		apus_raw_settle_type(t->participant, &s->guid, type);
 }
 
 /*
@@ -669,8 +654,11 @@ static void resolve(struct tap *t, struct source *s, const struct apus_type *typ
 static void advance_fetches(struct tap *t, int64_t wait_ns)
 {
 	for (struct source **link = &t->untyped, *s; (s = *link);) {
-		const struct apus_type *type = fetch(t, s, wait_ns);
+		const struct apus_type *type;
 
+		if (!s->has_dialect && s->fetch_end_ns == 0)
+			admit(t, s, NULL);
+		type = fetch(t, s, wait_ns);
 		wait_ns = 0;
 		if (s->is_fetching) {
 			if (t->options->has_servers)
@@ -680,6 +668,8 @@ static void advance_fetches(struct tap *t, int64_t wait_ns)
 		}
 		*link = s->next_pending;
 		resolve(t, s, type);
+		if (s->has_dialect)
+			admit(t, s, s->type);
 		subscribe(t, s);
 		if (!s->has_begun)
 			t->handler->on_source(t->handler->user, s);
@@ -863,6 +853,7 @@ int tap_create(struct apus_participant *participant, const struct tap_options *o
 	pthread_cond_init(&t->resolved, NULL);
 	t->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	*tap_out = t;
+	apus_raw_await_types(participant);
 	if (t->event_fd >= 0 &&
 	    apus_subscriber_create(
 		    participant,

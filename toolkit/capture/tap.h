@@ -60,7 +60,8 @@ struct source {
 	bool has_sent;        /* under the lock */
 	bool has_begun;       /* on_source has seen it */
 	bool heeds_home_only; /* under the lock */
-	bool has_dialect;     /* its samples may need a conversion, which takes the type */
+	bool is_of_fast_dds;
+	bool has_dialect; /* its samples may need a conversion, which takes the type */
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
 };
 

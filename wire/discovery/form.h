@@ -34,6 +34,7 @@ enum apus_wire_trait {
 	APUS_TRAIT_LONG_HISTORY = 1 << 10, /**< a KEEP_ALL reader beyond the usual length */
 	APUS_TRAIT_FAST_XCDR1 = 1 << 11,   /**< a reader whose type Fast DDS lays out differently */
 	APUS_TRAIT_FAST_XCDR2 = 1 << 12,   /**< the same in XCDR2 */
+	APUS_TRAIT_ONLY_INT8 = 1 << 13,    /**< a reader whose type has an int8, and no char */
 	APUS_TRAIT_NO_AUTODISPOSE = 1 << 15, /**< from APUS_PID_CYCLONE_AUTODISPOSE */
 };
 
@@ -45,7 +46,7 @@ enum apus_wire_trait {
 	(APUS_TRAIT_FEED | APUS_TRAIT_TAKES_IDENTITIES | APUS_TRAIT_STORES |       \
 	 APUS_TRAIT_NEVER_BLOCKS | APUS_TRAIT_RECORDS | APUS_TRAIT_STORES_ONLY |   \
 	 APUS_TRAIT_LONG_HISTORY | APUS_TRAIT_FAST_XCDR1 | APUS_TRAIT_FAST_XCDR2 | \
-	 APUS_TRAIT_NO_AUTODISPOSE)
+	 APUS_TRAIT_ONLY_INT8 | APUS_TRAIT_NO_AUTODISPOSE)
 
 /** Begins the GROUP_DATA of a reader that asks the stores for the holes of its streams. */
 #define APUS_WIRE_REPAIR_MARK "apus.repair=1;"

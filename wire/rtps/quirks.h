@@ -25,7 +25,7 @@ enum apus_wire_quirk {
 	APUS_QUIRK_TAKES_OLD_OBJECTS = 1 << 5,
 	/** Standard TypeObjects keep it from matching, or crash it. */
 	APUS_QUIRK_REFUSES_NEW_OBJECTS = 1 << 6,
-	/** It matches other vendors' types by name, and gives them no minimal TypeObjects. */
+	/** It matches other vendors' types by name, and gives them only complete TypeObjects if it has those. */
 	APUS_QUIRK_MATCHES_BY_NAME = 1 << 7,
 	/** Its durable writers answer a volatile reader's request for older samples with samples. */
 	APUS_QUIRK_RESENDS_PAST = 1 << 8,

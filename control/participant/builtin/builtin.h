@@ -75,7 +75,8 @@ struct apus_ctl_builtins {
 	uint32_t type_credit_capacity;
 	uint8_t *type_reply;                         /* scratch */
 	struct apus_ctl_type_verdict *type_verdicts; /* cache */
-	struct apus_ctl_type_found *types_found;     /* descriptors of the peers' types */
+	bool has_unproved_match; /* a pair has matched by name, because its TypeObjects did not come */
+	struct apus_ctl_type_found *types_found; /* descriptors of the peers' types */
 	uint32_t types_found_count;
 	struct apus_ctl_type_lookup_counters type_counters;
 
@@ -139,6 +140,10 @@ int apus_ctl_domain_assignable(void *user, const struct apus_wire_endpoint_recor
 /** The graph's question why two types do not match; see struct apus_ctl_type_rule. */
 bool apus_ctl_domain_explain_types(void *user, const struct apus_wire_endpoint_record *writer,
 				   const struct apus_wire_endpoint_record *reader, char *why_out);
+/** Asks for the objects that an explanation needs, and returns true while some are on their way. */
+bool apus_ctl_domain_is_fetching(struct apus_participant *p,
+				 const struct apus_wire_endpoint_record *writer,
+				 const struct apus_wire_endpoint_record *reader, bool wants_names);
 /** Makes a local type known to those who ask. Returns as apus_ctl_types_add_local(). */
 int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type *type);
 /** Notes in a new local record what depends on the peer, after its type was added. The record's

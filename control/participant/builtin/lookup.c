@@ -151,21 +151,13 @@ int apus_type_lookup(struct apus_participant *participant, const struct apus_gui
 static int explain(struct apus_participant *p, const struct apus_wire_endpoint_record *w,
 		   const struct apus_wire_endpoint_record *r, char *why, size_t why_bytes)
 {
-	struct apus_prefix from[2] = {apus_guid_prefix(&w->guid), apus_guid_prefix(&r->guid)};
-	const struct apus_wire_type_hash *hash[2] = {&w->types.minimal, &r->types.minimal};
-	char reason[APUS_CTL_ASSIGN_WHY_BYTES];
-	bool wanted = false;
+	char reason[APUS_CTL_ASSIGN_WHY_BYTES] = "";
 
-	for (int i = 0; i < 2; i++)
-		wanted |= apus_ctl_types_closure(p->builtin->types, hash[i],
-						 apus_prefix_equal(&from[i], &p->prefix) ? NULL
-											 : &from[i],
-						 apus_mono_now()) == APUS_CTL_CLOSURE_WANTED;
-	if (wanted) {
+	if (apus_ctl_domain_is_fetching(p, w, r, why_bytes > 1)) {
 		apus_dp_worker_wake(p->control);
 		return APUS_EAGAIN;
 	}
-	apus_ctl_types_assignable(p->builtin->types, hash[1], hash[0], &r->qos.consistency, reason);
+	apus_ctl_domain_explain_types(p, w, r, reason);
 	snprintf(why, why_bytes, "%s", reason);
 	return APUS_POLICY_TYPE;
 }
@@ -191,7 +183,7 @@ static int mismatch(struct apus_participant *p, const struct apus_ctl_endpoint *
 		snprintf(why, why_bytes, "the type names differ");
 	else if (conflict)
 		snprintf(why, why_bytes, "%s", conflict);
-	else if (!w->types.minimal.kind || !r->types.minimal.kind)
+	else if (!apus_ctl_has_type_hash(w) || !apus_ctl_has_type_hash(r))
 		snprintf(why, why_bytes, "one type is not announced, and type_matching is strict");
 	else if (r->qos.consistency.kind == APUS_DISALLOW_TYPE_COERCION)
 		snprintf(why, why_bytes, "the types differ, and the reader allows no coercion");
@@ -204,7 +196,7 @@ int apus_pair_mismatch(struct apus_participant *participant, const struct apus_g
 		       const struct apus_guid *reader, char *why_out, size_t why_bytes)
 {
 	struct apus_ctl_endpoint *w, *r;
-	char ignored[8];
+	char ignored[1];
 	int rc = APUS_ENOENT;
 
 	if (!participant)

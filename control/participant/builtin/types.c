@@ -47,6 +47,7 @@ struct apus_ctl_type_verdict {
 	struct apus_wire_type_hash writer, reader; /* kind NONE: free */
 	struct apus_type_consistency policy;
 	uint64_t version;
+	unsigned flags;
 	int result;
 };
 
@@ -261,79 +262,128 @@ void apus_ctl_domain_on_type_reply(void *user, const struct apus_dp_sink_sample 
 		apus_counter_add(&p->builtin->malformed_records, 1);
 }
 
-/* Whom to ask for a type: whoever announced it, unless that was ourselves. */
-static const struct apus_prefix *owner(const struct apus_participant *p,
-				       const struct apus_wire_endpoint_record *record,
-				       struct apus_prefix *prefix)
-{
-	*prefix = apus_guid_prefix(&record->guid);
-	return apus_prefix_equal(prefix, &p->prefix) ? NULL : prefix;
-}
+/* How the types of a writer and a reader are compared. */
+struct comparison {
+	const struct apus_wire_endpoint_record *ends[2]; /* the writer, then the reader */
+	const struct apus_wire_type_hash *hashes[2];
+	unsigned flags;   /* enum apus_ctl_assign_flag */
+	bool needs_proof; /* the types match unless their objects prove a difference */
+};
 
-/* Looks after all that two types are made of. */
-static bool is_there(struct apus_participant *p, const struct apus_wire_endpoint_record *record,
-		     struct apus_mono now)
-{
-	struct apus_prefix prefix;
-
-	return apus_ctl_types_closure(p->builtin->types, &record->types.minimal,
-				      owner(p, record, &prefix), now) == APUS_CTL_CLOSURE_COMPLETE;
-}
-
-static bool both_there(struct apus_participant *p, const struct apus_wire_endpoint_record *writer,
-		       const struct apus_wire_endpoint_record *reader)
-{
-	struct apus_mono now = apus_mono_now();
-	bool known = is_there(p, writer, now);
-
-	return is_there(p, reader, now) && known;
-}
-
-static int judge(struct apus_participant *p, const struct apus_wire_endpoint_record *writer,
-		 const struct apus_wire_endpoint_record *reader)
-{
-	return apus_ctl_types_assignable(p->builtin->types, &reader->types.minimal,
-					 &writer->types.minimal, &reader->qos.consistency,
-					 NULL) == APUS_CTL_ASSIGNABLE
-		       ? APUS_POLICY_NONE
-		       : APUS_POLICY_TYPE;
-}
-
-static bool matches_by_name(struct apus_participant *p,
-			    const struct apus_wire_endpoint_record *record)
+static uint32_t quirks_of(const struct apus_participant *p,
+			  const struct apus_wire_endpoint_record *record)
 {
 	const struct apus_prefix prefix = apus_guid_prefix(&record->guid);
 	const struct apus_ctl_participant *peer = apus_ctl_graph_participant(p->graph, &prefix);
 
-	return peer && (apus_wire_quirks(peer->record.vendor, peer->record.product) &
-			APUS_QUIRK_MATCHES_BY_NAME);
+	return peer ? apus_wire_quirks(peer->record.vendor, peer->record.product) : 0;
+}
+
+/* A writer that converts its samples for a peer announces XCDR1 to all others. */
+static bool is_xcdr1(const struct apus_participant *p,
+		     const struct apus_wire_endpoint_record *writer,
+		     const struct apus_wire_endpoint_record *reader)
+{
+	bool is_accepted = reader->qos.representation_count == 0;
+
+	for (uint32_t i = 0; i < reader->qos.representation_count; i++)
+		is_accepted |= reader->qos.representations[i] == APUS_XCDR1;
+	return is_accepted &&
+	       !(writer->qos.representation_count &&
+		 writer->qos.representations[0] == APUS_XCDR2) &&
+	       !(apus_wire_sample_form(quirks_of(p, reader), writer->traits) & APUS_FORM_XCDR2);
+}
+
+static struct comparison comparison_of(const struct apus_participant *p,
+				       const struct apus_wire_endpoint_record *writer,
+				       const struct apus_wire_endpoint_record *reader)
+{
+	/* A type that comes from Fast DDS 3, also through a store, has no minimal objects. */
+	const bool by_layout =
+		!writer->types.minimal.kind || !reader->types.minimal.kind ||
+		((quirks_of(p, writer) | quirks_of(p, reader)) & APUS_QUIRK_MATCHES_BY_NAME);
+	struct comparison c = {
+		.ends = {writer, reader},
+		.flags = (by_layout ? APUS_CTL_ASSIGN_BY_LAYOUT : 0) |
+			 (is_xcdr1(p, writer, reader) ? APUS_CTL_ASSIGN_XCDR1 : 0),
+		.needs_proof = by_layout && p->config.type_matching != APUS_CTL_TYPES_STRICT &&
+			       !reader->qos.consistency.force_type_validation,
+	};
+
+	for (int i = 0; i < 2; i++)
+		c.hashes[i] = by_layout && c.ends[i]->types.complete.kind
+				      ? &c.ends[i]->types.complete
+				      : &c.ends[i]->types.minimal;
+	return c;
+}
+
+static bool is_overridden(const struct apus_participant *p, const struct comparison *c)
+{
+	return c->needs_proof && p->config.type_matching == APUS_CTL_TYPES_LENIENT;
+}
+
+/* Asks whoever has announced a type for the objects that are missing, unless that was ourselves. */
+static enum apus_ctl_closure fetch(struct apus_participant *p,
+				   const struct apus_wire_endpoint_record *record,
+				   const struct apus_wire_type_hash *hash)
+{
+	const struct apus_prefix owner = apus_guid_prefix(&record->guid);
+
+	return apus_ctl_types_closure(p->builtin->types, hash,
+				      apus_prefix_equal(&owner, &p->prefix) ? NULL : &owner,
+				      apus_mono_now());
+}
+
+static enum apus_ctl_closure fetch_both(struct apus_participant *p, const struct comparison *c)
+{
+	const enum apus_ctl_closure first = fetch(p, c->ends[0], c->hashes[0]);
+	const enum apus_ctl_closure second = fetch(p, c->ends[1], c->hashes[1]);
+
+	return first == APUS_CTL_CLOSURE_WANTED || second == APUS_CTL_CLOSURE_COMPLETE ? first
+										       : second;
+}
+
+static enum apus_ctl_assignability compare(const struct apus_participant *p,
+					   const struct comparison *c, char *why_out)
+{
+	return apus_ctl_types_assignable(p->builtin->types, c->hashes[1], c->hashes[0],
+					 &c->ends[1]->qos.consistency, c->flags, why_out);
 }
 
 int apus_ctl_domain_assignable(void *user, const struct apus_wire_endpoint_record *writer,
 			       const struct apus_wire_endpoint_record *reader)
 {
 	struct apus_participant *p = user;
-	const struct apus_wire_type_hash *w = &writer->types.minimal, *r = &reader->types.minimal;
+	const struct comparison c = comparison_of(p, writer, reader);
+	const struct apus_wire_type_hash *w = c.hashes[0], *r = c.hashes[1];
 	uint32_t at = (w->bytes[0] ^ r->bytes[0] << 3 ^ r->bytes[1]) % VERDICTS;
 	struct apus_ctl_type_verdict *v = &p->builtin->type_verdicts[at];
 	uint64_t version = apus_ctl_types_version(p->builtin->types);
+	enum apus_ctl_closure closure;
 
-	if (p->config.type_matching != APUS_CTL_TYPES_STRICT &&
-	    !reader->qos.consistency.force_type_validation &&
-	    (matches_by_name(p, writer) || matches_by_name(p, reader)))
+	if (is_overridden(p, &c))
 		return APUS_POLICY_NONE;
-	if (v->version == version && apus_wire_type_hash_equal(&v->writer, w) &&
-	    apus_wire_type_hash_equal(&v->reader, r) &&
+	if (v->version == version && v->flags == c.flags &&
+	    apus_wire_type_hash_equal(&v->writer, w) && apus_wire_type_hash_equal(&v->reader, r) &&
 	    memcmp(&v->policy, &reader->qos.consistency, sizeof(v->policy)) == 0)
 		return v->result;
 	/* What is missing is asked for, so that this is no verdict to remember. */
-	if (!both_there(p, writer, reader))
+	closure = fetch_both(p, &c);
+	if (closure == APUS_CTL_CLOSURE_MISSING && c.needs_proof &&
+	    !apus_ctl_types_full(p->builtin->types) &&
+	    compare(p, &c, NULL) != APUS_CTL_NOT_ASSIGNABLE) {
+		p->builtin->has_unproved_match = true;
+		return APUS_POLICY_NONE;
+	}
+	if (closure != APUS_CTL_CLOSURE_COMPLETE)
 		return APUS_POLICY_TYPE;
-	v->result = judge(p, writer, reader);
-	v->writer = *w;
-	v->reader = *r;
-	v->policy = reader->qos.consistency;
-	v->version = version;
+	*v = (struct apus_ctl_type_verdict){
+		*w,
+		*r,
+		reader->qos.consistency,
+		version,
+		c.flags,
+		compare(p, &c, NULL) == APUS_CTL_ASSIGNABLE ? APUS_POLICY_NONE : APUS_POLICY_TYPE};
 	return v->result;
 }
 
@@ -342,12 +392,35 @@ _Static_assert(APUS_CTL_ASSIGN_WHY_BYTES <= APUS_CTL_EXPLAIN_BYTES, "room for th
 bool apus_ctl_domain_explain_types(void *user, const struct apus_wire_endpoint_record *writer,
 				   const struct apus_wire_endpoint_record *reader, char *why_out)
 {
-	struct apus_participant *p = user;
+	const struct comparison c = comparison_of(user, writer, reader);
 
-	return both_there(p, writer, reader) &&
-	       apus_ctl_types_assignable(p->builtin->types, &reader->types.minimal,
-					 &writer->types.minimal, &reader->qos.consistency,
-					 why_out) == APUS_CTL_NOT_ASSIGNABLE;
+	return apus_ctl_has_type_hash(writer) && apus_ctl_has_type_hash(reader) &&
+	       !is_overridden(user, &c) && compare(user, &c, why_out) == APUS_CTL_NOT_ASSIGNABLE;
+}
+
+bool apus_ctl_domain_is_fetching(struct apus_participant *p,
+				 const struct apus_wire_endpoint_record *writer,
+				 const struct apus_wire_endpoint_record *reader, bool wants_names)
+{
+	const struct comparison c = comparison_of(p, writer, reader);
+	bool is_wanted = fetch_both(p, &c) == APUS_CTL_CLOSURE_WANTED;
+
+	for (int i = 0; i < 2 && wants_names; i++)
+		is_wanted |=
+			c.ends[i]->types.complete.kind &&
+			fetch(p, c.ends[i], &c.ends[i]->types.complete) == APUS_CTL_CLOSURE_WANTED;
+	return is_wanted;
+}
+
+/* Judges the pairs that have waited for objects, and those that have matched without them. */
+static void follow_news(struct apus_participant *p)
+{
+	struct apus_ctl_endpoint *e = NULL;
+
+	while (p->builtin->has_unproved_match && (e = apus_ctl_graph_next_endpoint(p->graph, e)))
+		if (e->is_local && !e->is_builtin)
+			apus_ctl_graph_end_misfits(p->graph, e);
+	apus_ctl_graph_types_changed(p->graph);
 }
 
 /* What endpoints refer to is kept, the rest of what was learnt is dropped. */
@@ -395,6 +468,14 @@ bool apus_type_differs_in_fast_dds(const struct apus_type *type, int representat
 			apus_wire_needs_translation(type, APUS_WIRE_FAST_DDS_3, representation));
 }
 
+static bool has_kind(const struct apus_type *type, enum apus_kind kind)
+{
+	for (uint32_t i = 0; i < type->member_count; i++)
+		if (has_kind(type->members[i].type, kind))
+			return true;
+	return type->kind == kind || (type->element && has_kind(type->element, kind));
+}
+
 void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_type *type,
 				struct apus_wire_endpoint_record *record)
 {
@@ -410,6 +491,8 @@ void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_ty
 		record->traits |= APUS_TRAIT_FAST_XCDR1;
 	if (!record->is_writer && apus_type_differs_in_fast_dds(type, APUS_XCDR2))
 		record->traits |= APUS_TRAIT_FAST_XCDR2;
+	if (!record->is_writer && has_kind(type, APUS_KIND_INT8) && !has_kind(type, APUS_KIND_CHAR))
+		record->traits |= APUS_TRAIT_ONLY_INT8;
 	if (p->config.announce_types == APUS_CTL_ANNOUNCE_NEVER || apus_type_has_stand_in(type)) {
 		record->types = (struct apus_wire_type_information){0};
 		record->information_bytes = 0;
@@ -431,10 +514,11 @@ struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct a
 			"limits.types (%u) or limits.type_bytes (%u) reached; dropping unused types",
 			p->config.types, p->config.type_bytes);
 		clear_out(p);
-		(void)apus_ctl_types_grow(p->builtin->types, true);
+		if (apus_ctl_types_grow(p->builtin->types, true))
+			follow_news(p);
 	}
 	if (apus_ctl_types_news(p->builtin->types))
-		apus_ctl_graph_types_changed(p->graph);
+		follow_news(p);
 	while ((count = apus_ctl_types_next_request(p->builtin->types, now, &from, hashes, ASK_MAX,
 						    &due)) > 0) {
 		int bytes = apus_wire_type_request_encode(&w->config.guid, w->seq.last + 1, &from,
@@ -444,6 +528,11 @@ struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct a
 			apus_ctl_types_forget_source(p->builtin->types, &from);
 		else if (apus_ctl_send_directed(w, &from, payload, bytes) == 0)
 			apus_counter_add(&p->builtin->type_counters.asked, 1);
+	}
+	/* An object has just been given up. */
+	if (apus_ctl_types_news(p->builtin->types)) {
+		follow_news(p);
+		return now;
 	}
 	return due;
 }

@@ -72,6 +72,7 @@ struct apus_raw_reader {
 	/* Copies, because a sample can arrive before `reader` is set. */
 	const struct apus_type *type;
 	enum apus_wire_wchar wchar;
+	bool awaits_types;
 	char topic[APUS_WIRE_NAME_BYTES + 1];
 	/* Under the worker lock. The clocks are compared once for all samples of one instant. */
 	struct apus_mono received;
@@ -111,14 +112,15 @@ static void warn_of_layout(struct apus_raw_reader *r, bool *has_warned,
 			       r->topic, APUS_GUID_ARGS(s->writer), cause);
 }
 
-/* Why a conversion is not certain; else NULL. Matching has settled that for a reader with the real type. */
+/* Why a conversion is not certain; else NULL. Matching has settled that for a reader that knows the type. */
 static const char *doubt_of(const struct apus_raw_reader *r, const struct apus_type *type,
 			    enum apus_wire_dialect dialect)
 {
 	if (!type)
 		return "without their type they keep its layout, which differs for a wstring, optional "
 		       "and mutable members and collections of enums; pass --idl FILE";
-	if (r->type != apus_type_opaque(false) && r->type != apus_type_opaque(true))
+	if (r->awaits_types ||
+	    (r->type != apus_type_opaque(false) && r->type != apus_type_opaque(true)))
 		return NULL;
 	if (apus_wire_has_narrow_enum(type))
 		return "Fast DDS-Gen ignores @bit_bound on an enum; use int8 or int16 on both sides";
@@ -258,6 +260,9 @@ int apus_ctl_raw_reader_create(struct apus_participant *participant,
 	r->handler = *handler;
 	r->type = o->type;
 	r->wchar = participant->config.fast_dds_wchar;
+	pthread_mutex_lock(&participant->lock);
+	r->awaits_types = apus_ctl_graph_awaits_types(participant->graph);
+	pthread_mutex_unlock(&participant->lock);
 	memcpy(r->topic, o->topic, strlen(o->topic));
 	if (o->filter_expression)
 		rc = apus_filter_open(o->type, o->filter_expression, o->filter_parameters,
@@ -284,6 +289,33 @@ void apus_raw_reader_destroy(struct apus_raw_reader *reader)
 	apus_filter_close(reader->filter);
 	apus_fresh_free(reader->buffer, reader->buffer_bytes, 1);
 	free(reader);
+}
+
+void apus_raw_await_types(struct apus_participant *p)
+{
+	APUS_DEFER_CANCEL;
+
+	if (!p || !apus_dp_alive(p->fork_count))
+		return;
+	pthread_mutex_lock(&p->lock);
+	apus_ctl_graph_await_types(p->graph);
+	pthread_mutex_unlock(&p->lock);
+}
+
+void apus_raw_settle_type(struct apus_participant *p, const struct apus_guid *writer,
+			  const struct apus_type *type)
+{
+	APUS_DEFER_CANCEL;
+	struct apus_ctl_endpoint *e;
+
+	if (!p || !writer || !apus_dp_alive(p->fork_count))
+		return;
+	pthread_mutex_lock(&p->lock);
+	e = apus_ctl_graph_endpoint(p->graph, writer);
+	if (e && e->is_writer && !e->is_local && !e->is_builtin)
+		apus_ctl_graph_settle_type(p->graph, e, type);
+	pthread_mutex_unlock(&p->lock);
+	apus_dp_worker_wake(p->control);
 }
 
 static bool is_open(const struct apus_raw_reader *reader)

@@ -251,12 +251,12 @@ static void test_comparing_unions(void **state)
 	char why[APUS_CTL_ASSIGN_WHY_BYTES];
 
 	(void)state;
-	assert_int_equal(apus_ctl_types_assignable(types, &a, &b, &policy, why),
+	assert_int_equal(apus_ctl_types_assignable(types, &a, &b, &policy, 0, why),
 			 APUS_CTL_ASSIGNABLE);
-	assert_int_equal(apus_ctl_types_assignable(types, &wide_a, &wide_b, &policy, why),
+	assert_int_equal(apus_ctl_types_assignable(types, &wide_a, &wide_b, &policy, 0, why),
 			 APUS_CTL_NOT_ASSIGNABLE);
 	assert_string_equal(why, "the types are too large to compare");
-	assert_int_equal(apus_ctl_types_assignable(types, &wide_a, &wide_a, &policy, why),
+	assert_int_equal(apus_ctl_types_assignable(types, &wide_a, &wide_a, &policy, 0, why),
 			 APUS_CTL_ASSIGNABLE);
 	apus_ctl_types_destroy(types);
 }

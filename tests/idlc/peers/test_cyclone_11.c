@@ -228,7 +228,7 @@ static void check_assignable(const struct recording *r, const char *name,
 	const struct apus_type_consistency strictest = {.prevent_type_widening = true};
 	char why[APUS_CTL_ASSIGN_WHY_BYTES];
 
-	if (apus_ctl_types_assignable(r->objects, reader, writer, &strictest, why) !=
+	if (apus_ctl_types_assignable(r->objects, reader, writer, &strictest, 0, why) !=
 	    APUS_CTL_ASSIGNABLE)
 		fail_msg("%s: %s", name, why);
 }
