@@ -163,6 +163,7 @@ static int assemble(struct apus_ctl_filter_compiler *c, struct apus_dp_predicate
 		for (uint32_t i = 0; i < program.field_count; i++)
 			name_field(c, i, &fields[i]);
 		term_out->fields = fields;
+		term_out->premises = c->operands.premises;
 		if (apus_ctl_filter_find_term(&program, term_out, &field))
 			name_field(c, field, term_out);
 	}
@@ -292,7 +293,6 @@ static int compile_described(const struct apus_type *type, const char *expressio
 	c->operands.parameters = parameters;
 	c->operands.parameter_count = parameter_count;
 	c->operands.error = error;
-	c->operands.is_for_writer = term_out && !description;
 	result = compile(c, (uint32_t)bytes, limits->depth, aims, predicate_out, term_out);
 	if (result == 0 && description)
 		result = apus_ctl_filter_describe_to(c, term_out, c->step_count, description,

@@ -57,7 +57,7 @@ int apus_ctl_filter_compile(const struct apus_type *type, const char *expression
 /** Sets the thread's error text for an endpoint's filter that has failed with `rc`, and returns `rc`. */
 int apus_ctl_filter_report(int rc, const char *expression, const struct apus_filter_error *error);
 
-/** As apus_ctl_filter_compile(), for a writer: tells what the filter can be indexed by, and refuses what an int8 would change. */
+/** As apus_ctl_filter_compile(), for a writer: tells what the filter can be indexed by, and its premises. */
 int apus_ctl_filter_compile_term(const struct apus_type *type, const char *expression,
 				 const char *const *parameters, uint32_t parameter_count,
 				 const struct apus_ctl_filter_limits *limits,

@@ -21,11 +21,21 @@ enum apus_ctl_filter_term_kind {
 	APUS_CTL_TERM_TEXTS,
 };
 
+/** What a filter's result depends on, although a reader's type can differ there and still match. */
+enum apus_ctl_filter_premise {
+	/** A member is a char, or an int8. The two match, but differ in their order and in what a digit means. */
+	APUS_CTL_PREMISE_CHAR = 1 << 0,
+	APUS_CTL_PREMISE_INT8 = 1 << 1,
+	/** A member is optional. Where it is absent, another version of a mutable type has a default value. */
+	APUS_CTL_PREMISE_OPTIONAL = 1 << 2,
+};
+
 /** A term without which a filter never passes; the most selective one. */
 struct apus_ctl_filter_term {
 	uint8_t kind;               /**< enum apus_ctl_filter_term_kind */
 	uint8_t load, value_bits;   /**< as struct apus_dp_field */
 	bool whole;                 /**< the filter says nothing else */
+	uint8_t premises;           /**< of the whole filter: enum apus_ctl_filter_premise */
 	uint16_t test;              /**< of the predicate: the values (NUMBERS, TEXTS) */
 	uint64_t low, high;         /**< RANGE: keys, ends included */
 	struct apus_wire_path path; /**< the field */

@@ -9,6 +9,7 @@
 #define APUS_CONTROL_FILTER_INTERNAL_H
 
 #include "control/filter/filter.h"
+#include "control/filter/index.h"
 #include "dataplane/filter/predicate_program.h"
 
 enum apus_ctl_filter_token_kind {
@@ -178,9 +179,7 @@ struct apus_ctl_filter_operands {
 	const char *const *parameters;
 	uint32_t parameter_count;
 	struct apus_filter_error *error;
-	/* A writer compiles its reader's filter. Its char may be the reader's int8, since idlc 0.10 describes both
-	 * alike, so it refuses a comparison that would then have another result. */
-	bool is_for_writer;
+	uint8_t premises; /* enum apus_ctl_filter_premise */
 
 	struct apus_ctl_filter_member members[APUS_DP_FIELDS_MAX];
 	struct apus_dp_field fields[APUS_DP_FIELDS_MAX];
@@ -201,6 +200,9 @@ int apus_ctl_filter_use_member(struct apus_ctl_filter_operands *o,
 /** Resolves a NAME token of any kind to a field that is absent exactly when it is. 0 or APUS_EFILTER. */
 int apus_ctl_filter_use_presence(struct apus_ctl_filter_operands *o,
 				 const struct apus_ctl_filter_token *t, uint16_t *field_out);
+
+/** The enum apus_ctl_filter_premise of a field that is a char or an int8; else 0. */
+uint8_t apus_ctl_filter_byte_premise(const struct apus_ctl_filter_operands *o, uint16_t field);
 
 /** The number a literal or parameter stands for beside a field that is no string. 0 or APUS_EFILTER. */
 int apus_ctl_filter_bind_number(struct apus_ctl_filter_operands *o,

@@ -111,10 +111,10 @@ static int compare_members(struct apus_ctl_filter_compiler *c, uint16_t a, uint8
 		return apus_ctl_filter_fail(c->operands.error, where->position, where->length,
 					    "%s cannot be compared with %s", class_names[a_class],
 					    class_names[b_class]);
-	if (c->operands.is_for_writer && a_class == APUS_CTL_CLASS_CHAR && op != APUS_CTL_OP_EQ &&
-	    op != APUS_CTL_OP_NE)
-		return apus_ctl_filter_fail_at(&c->operands, where,
-					       "the reader may order these chars as int8");
+	/* With a member that the reader has as a char, the other one is a char too. */
+	if (op != APUS_CTL_OP_EQ && op != APUS_CTL_OP_NE &&
+	    apus_ctl_filter_byte_premise(&c->operands, b))
+		c->operands.premises |= apus_ctl_filter_byte_premise(&c->operands, a);
 	t = add_test(c, a_class == APUS_CTL_CLASS_STRING ? APUS_DP_STRINGS : APUS_DP_NUMBERS, a);
 	t->accept = accept_of(op);
 	t->field_b = b;

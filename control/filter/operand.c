@@ -105,6 +105,24 @@ static int add_field(struct apus_ctl_filter_operands *o, const struct apus_ctl_f
 	return 0;
 }
 
+static bool has_optional_of_mutable(const struct apus_type *type, const struct apus_wire_path *path)
+{
+	for (uint16_t i = 0; i < path->depth && type; i++) {
+		const uint32_t part = path->parts[i];
+
+		if (type->kind == APUS_KIND_STRUCT && type->members[part].optional &&
+		    type->extensibility == APUS_MUTABLE)
+			return true;
+		if (type->kind == APUS_KIND_STRUCT)
+			type = type->members[part].type;
+		else if (type->kind == APUS_KIND_UNION && part > 0)
+			type = type->members[part - 1].type;
+		else
+			type = type->element;
+	}
+	return false;
+}
+
 static int resolve(struct apus_ctl_filter_operands *o, const struct apus_ctl_filter_token *t,
 		   struct apus_wire_path *path_out)
 {
@@ -112,7 +130,11 @@ static int resolve(struct apus_ctl_filter_operands *o, const struct apus_ctl_fil
 	int result = apus_wire_path_resolve(o->type, o->expression + t->position, t->length,
 					    path_out, &e);
 
-	return result < 0 ? fail_path(o, t, result, &e) : 0;
+	if (result < 0)
+		return fail_path(o, t, result, &e);
+	if (has_optional_of_mutable(o->type, path_out))
+		o->premises |= APUS_CTL_PREMISE_OPTIONAL;
+	return 0;
 }
 
 int apus_ctl_filter_use_member(struct apus_ctl_filter_operands *o,
@@ -303,8 +325,6 @@ static int bind_char(struct apus_ctl_filter_operands *o, const struct constant *
 	text = pool_text(o, k);
 	if (text.length != 1)
 		return fail_constant(o, k, "single char");
-	if (o->is_for_writer && is_number(k))
-		return fail_constant(o, k, "quoted char, and the reader's member may be an int8");
 	*out = apus_ctl_filter_whole((uint8_t)o->pool[text.at]);
 	return 0;
 }
@@ -318,6 +338,13 @@ static int bind_bool(struct apus_ctl_filter_operands *o, const struct constant *
 	return 0;
 }
 
+uint8_t apus_ctl_filter_byte_premise(const struct apus_ctl_filter_operands *o, uint16_t field)
+{
+	if (o->members[field].class == APUS_CTL_CLASS_CHAR)
+		return APUS_CTL_PREMISE_CHAR;
+	return o->members[field].path.leaf->kind == APUS_KIND_INT8 ? APUS_CTL_PREMISE_INT8 : 0;
+}
+
 int apus_ctl_filter_bind_number(struct apus_ctl_filter_operands *o,
 				const struct apus_ctl_filter_token *t, uint16_t field,
 				struct apus_ctl_filter_number *number_out)
@@ -328,6 +355,8 @@ int apus_ctl_filter_bind_number(struct apus_ctl_filter_operands *o,
 
 	if (result < 0)
 		return result;
+	if (k.bare && is_number(&k) && strlen(k.text) == 1)
+		o->premises |= apus_ctl_filter_byte_premise(o, field);
 	switch (member->class) {
 	case APUS_CTL_CLASS_BOOL: return bind_bool(o, &k, number_out);
 	case APUS_CTL_CLASS_CHAR: return bind_char(o, &k, number_out);

@@ -350,8 +350,34 @@ static bool says_filter(const struct apus_ctl_endpoint *reader)
 	return !reader->is_builtin && reader->record->filter.present;
 }
 
+/* Why a filter could give another result on the reader's type than on the writer's; else NULL. */
+static const char *other_meaning(const struct apus_ctl_shared_filter *filter,
+				 const struct apus_ctl_endpoint *writer,
+				 const struct apus_ctl_endpoint *reader)
+{
+	const struct apus_wire_endpoint_record *w = writer->record, *r = reader->record;
+	const uint8_t premises = filter->term->premises;
+
+	/* Equal hashes do not settle this, because idlc 0.10 describes both as char. */
+	if ((premises & APUS_CTL_PREMISE_CHAR) ||
+	    ((premises & APUS_CTL_PREMISE_INT8) &&
+	     !apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_ONLY_INT8)))
+		return "one side may have a char where the other has an int8; quote a char, and "
+		       "write an int8 as in +1";
+	if (w->types.minimal.kind &&
+	    apus_wire_type_hash_equal(&w->types.minimal, &r->types.minimal))
+		return NULL;
+	if (r->qos.consistency.ignore_member_names)
+		return "the reader ignores member names; use the same IDL on both sides";
+	if ((premises & APUS_CTL_PREMISE_OPTIONAL) && apus_ctl_has_type_hash(w) &&
+	    apus_ctl_has_type_hash(r))
+		return "a member may be optional only for the writer; use the same IDL on both sides";
+	return NULL;
+}
+
+/* reason: NULL for the limit on readers. */
 static void refuse_filter(struct apus_ctl_publisher *p, const struct apus_ctl_endpoint *writer,
-			  const struct apus_ctl_endpoint *reader, bool has_too_many)
+			  const struct apus_ctl_endpoint *reader, const char *reason)
 {
 	char limit[96];
 
@@ -363,7 +389,7 @@ static void refuse_filter(struct apus_ctl_publisher *p, const struct apus_ctl_en
 		       "writer \"%s\" cannot apply the filter of reader " APUS_GUID_FORMAT
 		       " and sends it every sample: %s",
 		       apus_ctl_graph_topic(p->graph, writer), APUS_GUID_ARGS(reader->guid),
-		       has_too_many ? limit : p->pool.refusal.reason);
+		       reason ? reason : limit);
 }
 
 /* The compiled filter of a match, NULL for none. Compiles when the reader's record is new. */
@@ -374,6 +400,7 @@ static struct apus_ctl_shared_filter *filter_of(struct apus_ctl_publisher *p,
 {
 	struct match_filter *f = &p->filters[match->idx];
 	struct apus_ctl_shared_filter *old = f->filter;
+	const char *doubt;
 	bool replaces;
 
 	/* Most matches have none, and leave no trace here. */
@@ -393,11 +420,18 @@ static struct apus_ctl_shared_filter *filter_of(struct apus_ctl_publisher *p,
 							     reader->record,
 							     writer->own->local.context, replaces);
 		if (!f->filter)
-			refuse_filter(p, writer, reader, f->never);
+			refuse_filter(p, writer, reader, f->never ? NULL : p->pool.refusal.reason);
 	} else if (may_index(p, writer, reader) && !needs_all_numbers(writer, reader)) {
 		f->filter = apus_ctl_filter_pool_get_local(&p->pool, writer->own->local.type,
 							   reader->record);
 	}
+	doubt = f->filter ? other_meaning(f->filter, writer, reader) : NULL;
+	if (doubt) {
+		apus_ctl_filter_pool_drop(&p->pool, f->filter);
+		f->filter = NULL;
+	}
+	if (doubt && !reader->is_local)
+		refuse_filter(p, writer, reader, doubt);
 	if (f->filter)
 		f->filter->users++;
 	/* Dropped last: the same text under a new generation is not compiled again. */

@@ -126,6 +126,88 @@ def fast_dds_comes_second():
         recorder.wait_error("incompatible type Note: Fast DDS-Gen ignores @bit_bound")
 
 
+@case("migration/fast-dds-brings-other-type")
+def fast_dds_brings_other_type():
+    """A later writer of Fast DDS is converted with its own type from its first sample on, or else refused."""
+    narrow = "@bit_bound(8) enum Kind { A, B, C, D }; @appendable struct Note { Kind kind; };"
+    for text in (NOTE_IDL, narrow):
+        with World() as world:
+            recording, db = os.path.join(world.directory, "a.mcap"), os.path.join(world.directory, "db")
+            store = world.apus("store", "--db", db, *idl(world, text))
+            store.wait_error("serving")
+            recorder = world.apus("record", "-o", recording, *idl(world, text))
+            world.apus("pub", "Notes", *idl(world, "@appendable struct Note { long n; };"), "--qos",
+                       "durability=transient", "--wait-matched", 2, '{"n":1}').wait(40)
+            writer = peer(world, "note-fastdds", "pub")
+            if text == NOTE_IDL:
+                writer.wait_event(lambda event: event.get("acknowledged") == 2, "the acknowledgements", 40)
+            for process in (recorder, store):
+                if text == narrow:
+                    process.wait_error("incompatible type Note: Fast DDS-Gen ignores @bit_bound")
+                process.stop()
+            recorded, stored = ([line.get("data") for line in world.apus(*command).wait() if line["state"] == "alive"]
+                                for command in (("info", recording, "--samples"), ("store", "--db", db, "--print")))
+            equal(recorded, [{"n": 1}] + [NOTE] * (text == NOTE_IDL), "the recording")
+            equal(stored, recorded[-1:], "the stored value")
+
+
+def versions(world, topic, written, read, samples, *words, qos=""):
+    """Starts a writer and a reader that have two versions of the type T."""
+    world.apus("pub", topic, *idl(world, written), "--type", "T", "--linger", 90,
+               "--qos", "durability=transient_local,history=keep_all" + qos, *map(json.dumps, samples))
+    return world.apus("sub", topic, *idl(world, read), "--type", "T", "--json", "--count", 1, "--timeout", 90,
+                      *(() if "--qos" in words else DURABLE), *words)
+
+
+@case("migration/grown-member")
+def grown_member():
+    """Versions whose members would shift do not match. XCDR2 lets a nested type grow."""
+    old = "@appendable struct I { long a; }; @appendable struct T { I inner; long z; };"
+    new, sample = old.replace("a;", "a; long b;"), {"inner": {"a": 1, "b": 2}, "z": 3}
+    enum = "enum E { A, B }; @appendable struct T { E side; long z; };"
+    with World() as world:
+        refused = {"member inner: only the writer has member 1, and a nested type cannot grow in XCDR1; set the "
+                   "writer's QoS representation=xcdr2": versions(world, "A", new, old, [sample]),
+                   "member side: the enums have 1 and 4 bytes":
+                   versions(world, "B", enum, "@bit_bound(8) " + enum, [{"side": "B", "z": 3}])}
+        equal(first(versions(world, "C", new, old, [sample], qos=",representation=xcdr2")),
+              {"inner": {"a": 1}, "z": 3}, "the sample in XCDR2")
+        for cause, reader in refused.items():
+            reader.wait_error(cause)
+            equal(reader.events, [], "misread samples")
+        expect("member inner: only the writer has member b" in str(world.ls()), "apus ls does not name the member")
+
+
+@case("migration/filter-on-other-version")
+def filter_on_other_version():
+    """A writer withholds no sample that the filter passes on the reader's type."""
+    int8, char = (f"@final struct T {{ {kind} a; {kind} b; }};" for kind in ("int8", "char"))
+    optional, names = "@mutable struct T { @optional long a; long b; };", "@final struct T { long a; long b; };"
+    with World() as world:
+        digit, order = ("--filter", "a = %0", "--param", 1), ("--filter", "a > b")
+        readers = [versions(world, "A", int8, char, [{"a": 1, "b": 0}, {"a": 49, "b": 0}], *digit),
+                   versions(world, "B", int8, char, [{"a": 1, "b": -1}, {"a": -1, "b": 1}], *order),
+                   versions(world, "C", char, int8, [{"a": "1", "b": "x"}, {"a": "\1", "b": "x"}], *digit),
+                   versions(world, "D", optional, optional.replace("@optional", ""), [{"b": 2}], "--filter", "a = 0"),
+                   versions(world, "E", names, "@final struct T { long b; long a; };", [{"a": 1, "b": 2}], *order,
+                            "--qos", DURABLE[1] + ",ignore_member_names=on")]
+        equal([line["seq"] for reader in readers for line in reader.wait(40)], [2, 2, 2, 1, 1], "the samples")
+        same = versions(world, "F", int8, int8, [{"a": 49, "b": 0}, {"a": 1, "b": 0}], *digit, "--stats")
+        equal(same.wait(40)[0]["seq"], 2, "the sample of the same type")
+        expect("reader.rejected.filter 0" in same.errors, "the writer of the same type does not filter")
+
+
+@case("migration/beyond-the-bound")
+def beyond_the_bound():
+    """apus sub fails if it has left a sample out, and prints the others."""
+    text = "@final struct T { string s; };"
+    with World() as world:
+        for long in ("abc", "abcdefgh"):  # only the second makes a longer payload than the reader's type allows
+            reader = versions(world, long, text, text.replace("string", "string<2>"), [{"s": long}, {"s": "ok"}])
+            equal([line["data"] for line in reader.wait(40, code=3)], [{"s": "ok"}], "the samples")
+            expect("exceeds its bound" in reader.errors and "raise" not in reader.errors, reader.errors)
+
+
 @case("migration/own-shape-type")
 def own_shape_type():
     """A type that only shares its name with a built-in one is never read as that, nor the other way round."""
