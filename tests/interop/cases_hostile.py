@@ -121,9 +121,9 @@ def stream_under_forgery(writer, reader):
             raise Failure(f"{failure}\nthe reader took {len(taken)} samples, the last {taken[-3:]}; the writer "
                           f"ended with code {pub.process.child.returncode}, {pub.process.events[-1:]} and "
                           f"{pub.process.errors[-500:]!r}") from failure
-        if reader == "apus":  # `apus sub` fails if a forged sample was too large for it
-            equal(sub.process.child.returncode, 3 if "refused for their size" in sub.process.errors else 0,
-                  "the reader's exit code")
+        if reader == "apus":  # `apus sub` fails if a forged sample was too large for it, or did not fit its type
+            has_dropped = any(text in sub.process.errors for text in ("refused for their size", "were left out"))
+            equal(sub.process.child.returncode, 3 if has_dropped else 0, "the reader's exit code")
         expect(sent > 4000, f"only {sent} forged datagrams were sent")
         checks.complete([s for s in samples if s.valid], TRAFFIC_COUNT, ("RED",))
         expect(all(b - a < TRAFFIC_GROWTH_KIB for a, b in zip(before, after)),
