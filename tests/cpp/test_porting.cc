@@ -348,13 +348,13 @@ static void values_print()
 	shop::Order order;
 	std::ostringstream own;
 
-	order.symbol = "a\"\n";
+	order.symbol = "a\"\n\u009b";
 	order.greeting = L"\u20ac\U0001f426";
 	order.flags = {true, false};
 	order.letter = 'x';
 	order.payment.note("cash");
 	for (const char *part :
-	     {R"([symbol: "a\"\x0a", side: BUY, grades: {{FINE, FINE}, {FINE, FINE}}, terms: 129, )",
+	     {R"([symbol: "a\"\x0a\x9b", side: BUY, grades: {{FINE, FINE}, {FINE, FINE}}, terms: 129, )",
 	      "class: \"none\", greeting: \"\u20ac\U0001f426\"", "flags: {true, false}",
 	      "code: null, letter: 'x'", "nothing: [], tucked: [d: 0, o: 0, p: 0]",
 	      R"(payment: [_d: SELL, note: "cash"], amounts: {}])"})

@@ -87,14 +87,19 @@ struct Printer {
 	template <class Char> void quote(const std::basic_string<Char> &text, char mark) const
 	{
 		out << mark;
-		for (const Char c : text) {
-			const auto code =
-				static_cast<uint32_t>(std::char_traits<Char>::to_int_type(c));
+		for (size_t at = 0; at < text.size(); at++) {
+			using traits = std::char_traits<Char>;
+			/* In UTF-8, a control from U+0080 to U+009F is 0xc2 and its own code. */
+			const bool is_pair = sizeof(Char) == 1 &&
+					     traits::to_int_type(text[at]) == 0xc2 &&
+					     traits::to_int_type(text[at + 1]) >> 5 == 4;
+			at += is_pair;
+			const auto code = static_cast<uint32_t>(traits::to_int_type(text[at]));
 			const int more = sizeof(Char) > 1
 						 ? (code > 0x7f) + (code > 0x7ff) + (code > 0xffff)
 						 : 0;
 
-			if (code < ' ' || code == 0x7f) {
+			if (code < ' ' || code == 0x7f || is_pair || (more && code < 0xa0)) {
 				out << "\\x"
 				    << "0123456789abcdef"[code >> 4]
 				    << "0123456789abcdef"[code & 15];
