@@ -42,6 +42,8 @@ def carries(guest, what, mbit, size, count, hz, codel=""):
 @case("card/fq_codel", alone=True)
 def behind_fq_codel():
     with Guest("virtio", for_dpdk=False) as guest:
+        # With a transmit queue for each CPU, QEMU reorders the datagrams of any program that sends from both.
+        guest.shell("for cpus in /sys/class/net/eth1/queues/tx-*/xps_cpus; do echo 0 >$cpus; done")
         carries(guest, "a camera", 20, 500000, 6, 2)
         carries(guest, "a camera on a slow link", 10, 300000, 4, 2)
         carries(guest, "a camera on a very slow link", 1, 20000, 4, 3)
