@@ -158,6 +158,25 @@ void apus_dp_group_passed(struct apus_dp_reader_state *s, const struct apus_dp_m
 		g->awaited = (struct apus_dp_awaited){s, INT64_MAX, 1};
 }
 
+void apus_dp_group_overtake(struct apus_dp_reader_state *s, apus_seq number, struct apus_mono now)
+{
+	const apus_seq group = set_of(s)->group;
+
+	s->reader->config.subscriber->awaited.count = 0;
+	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));) {
+		struct apus_dp_set *set = set_of(t);
+
+		if (!t->order.is_waiting || t->order.number <= number)
+			continue;
+		t->group_passed = apus_seq_max(t->group_passed, group);
+		/* Samples of its part may be lost with the marker. */
+		if (set->first && set->group == group && !set->ended)
+			set->ended = set->broken = true;
+	}
+	if (apus_dp_group_end(s->reader, s->slot, now))
+		settle(s, false, now);
+}
+
 void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	apus_seq part;

@@ -5,8 +5,8 @@
  *
  * The end of a set is a change with a number of its own but without data, so it has no place in the
  * history, where it would displace a sample. Ends are kept aside, in order, and repaired from
- * there. When that array is full those are forgotten that nobody needs; a reader that still asks
- * for one gets a GAP, and takes whatever follows for the end of the set.
+ * there. When that array is full, the acknowledged ones are forgotten, or it grows. Beyond its limit
+ * others go too; a reader that still asks for one gets a GAP, and takes whatever follows for the end of the set.
  */
 #include "dataplane/writer/group.h"
 #include "dataplane/core/context.h"
@@ -36,17 +36,20 @@ void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_
 
 /* --- ends of sets -------------------------------------------------------------------------------- */
 
-/* Frees at least a quarter of a full array, if all has been sent. What stays: the ends of sets that
- * have a sample in the history (half at most), the oldest that a reader may be withholding samples
- * for, and the newest (an eighth each). */
-static void forget_markers(struct apus_dp_writer *w)
+/* Where the history follows use, the ends that a slow reader has yet to acknowledge may grow to so many. */
+#define MARKERS_MAX (UINT32_C(1) << 16)
+
+/* Keeps the ends behind `seq`, those of sets that have a sample in the history (half of the array at most),
+ * the oldest that a reader may be withholding samples for, and the newest (an eighth each). Returns true if a
+ * quarter is free then. */
+static bool forget_markers(struct apus_dp_writer *w, apus_seq seq)
 {
 	const struct apus_dp_entry *entries = w->cache.entries;
 	uint32_t slot = w->cache.head, kept = 0, awaited = 0, eighth = w->sets.marker_max / 8;
 
 	for (uint32_t i = 0; i < w->sets.marker_count; i++) {
 		const struct apus_dp_marker *m = &w->sets.markers[i];
-		bool stays = m->seq > w->seq.sent || i + eighth >= w->sets.marker_count;
+		bool stays = m->seq > seq || i + eighth >= w->sets.marker_count;
 
 		for (; slot != APUS_SHM_NO_SLOT && entries[slot].seq < m->seq;
 		     slot = apus_dp_cache_next(&w->cache, slot))
@@ -55,18 +58,23 @@ static void forget_markers(struct apus_dp_writer *w)
 			w->sets.markers[kept++] = *m;
 	}
 	w->sets.marker_count = kept;
+	return kept <= w->sets.marker_max - w->sets.marker_max / 4;
 }
 
 static void make_marker_room(struct apus_dp_writer *w, struct apus_mono now)
 {
-	(void)apus_dp_writer_reserve_markers(w, w->cache.budget);
-	if (w->sets.marker_count < w->sets.marker_max)
+	const uint32_t full = w->sets.marker_max;
+
+	(void)apus_dp_writer_reserve_markers(w, full, w->cache.budget);
+	if (w->sets.marker_max > full ||
+	    forget_markers(w, apus_seq_min(w->seq.min_acked, w->seq.sent)))
 		return;
-	forget_markers(w);
-	if (w->sets.marker_count <= w->sets.marker_max - w->sets.marker_max / 4)
+	(void)apus_dp_writer_reserve_markers(w, full < MARKERS_MAX ? 2 * full : full,
+					     w->cache.budget);
+	if (w->sets.marker_max > full || forget_markers(w, w->seq.sent))
 		return;
 	apus_dp_writer_serve(w, now); /* many were never sent: none of those is given up */
-	forget_markers(w);
+	(void)forget_markers(w, w->seq.sent);
 	if (w->sets.marker_count < w->sets.marker_max)
 		return;
 	/* The memory budget has refused more room. Readers take the oldest set for broken. */

@@ -233,8 +233,10 @@ void apus_dp_writer_drop_detached(struct apus_dp_writer *w, uint32_t idx);
 
 /** writer/group.c: what the publisher has to say of change `seq`; counts it. */
 void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_marks *marks);
-/** Makes room for twice as many ends of sets as the history has for samples. Returns 0 or APUS_ENOMEM. */
-int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget *budget);
+/** Makes room for twice as many ends of sets as the history has for samples, and for `count` if that follows use.
+ *  Returns 0 or APUS_ENOMEM. */
+int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, uint32_t count,
+				   struct apus_budget *budget);
 /** The first end of a set from number `from` to `to`, or NULL. */
 const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *w, apus_seq from,
 						   apus_seq to);

@@ -21,7 +21,8 @@ const struct apus_dp_marker *apus_dp_writer_marker(const struct apus_dp_writer *
 	return w->sets.markers[begin].seq <= to ? &w->sets.markers[begin] : NULL;
 }
 
-int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget *budget)
+int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, uint32_t count,
+				   struct apus_budget *budget)
 {
 	const struct apus_dp_cache *c = &w->cache;
 	const uint32_t samples =
@@ -31,7 +32,7 @@ int apus_dp_writer_reserve_markers(struct apus_dp_writer *w, struct apus_budget 
 
 	/* Ends of sets without samples need room too, which a small history does not give. */
 	while (markers.count < 2 * (size_t)samples ||
-	       (c->limits.grows & APUS_GROWS_SAMPLES && markers.count < 2048))
+	       (c->limits.grows & APUS_GROWS_SAMPLES && markers.count < count))
 		markers.count *= 2;
 	if (markers.count <= w->sets.marker_max)
 		return 0;

@@ -76,7 +76,7 @@ int apus_dp_writer_init(struct apus_dp_writer *w, struct apus_dp_worker *worker,
 	apus_dp_writer_init_status(w);
 	w->credit.small_bytes = MIN(worker->config.fragment_bytes, w->cache.keep_bytes);
 	apus_dp_writer_replan(w);
-	return config->publisher ? apus_dp_writer_reserve_markers(w, NULL) : 0;
+	return config->publisher ? apus_dp_writer_reserve_markers(w, 2048, NULL) : 0;
 }
 
 /* --- the end ----------------------------------------------------------------------------------- */

@@ -89,8 +89,12 @@ enum apus_dp_admit_result apus_dp_order_admit_due(struct apus_dp_reader_state *s
 						  struct apus_dp_reception *reception)
 {
 	const apus_seq number = number_of(a);
-	const enum apus_dp_admit_result result = apus_dp_reader_admit_now(s, a, reception);
+	const struct apus_dp_inbox *inbox = &s->reader->inbox;
+	enum apus_dp_admit_result result;
 
+	if (number && inbox->options.group_end && inbox->sets && inbox->sets[s->slot].ended)
+		apus_dp_group_overtake(s, number, reception->now);
+	result = apus_dp_reader_admit_now(s, a, reception);
 	if (result == APUS_DP_REFUSED)
 		return result;
 	s->order.is_waiting = false;

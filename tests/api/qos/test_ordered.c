@@ -25,6 +25,7 @@ struct group {
 struct setup {
 	uint32_t max_samples; /* of each reader */
 	uint32_t max_written; /* max_samples of each writer */
+	uint32_t max_quiet;   /* the same of the last writer, if not 0 */
 	uint32_t batch_bytes; /* of the first writer */
 	uint32_t depth;       /* of the first reader; 0: it keeps all */
 	bool is_filtered, is_coherent, is_unordered;
@@ -48,7 +49,8 @@ static void open_group(struct group *g, enum route route, struct setup setup)
 
 		apus_qos_writer_default(&qos);
 		qos.history = APUS_KEEP_ALL;
-		qos.max_samples = qos.max_samples_per_instance = setup.max_written;
+		qos.max_samples = qos.max_samples_per_instance =
+			i == WRITERS - 1 && setup.max_quiet ? setup.max_quiet : setup.max_written;
 		qos.max_blocking_ns = 0;
 		qos.batch_bytes = i == 0 ? setup.batch_bytes : 0;
 		qos.batch_delay_ns = qos.batch_bytes ? 3600 * SEC : 0;
@@ -288,6 +290,44 @@ static void a_backlog_of_sets_arrives_whole(void **state)
 	}
 }
 
+/* Each writer ends each set, so it has more ends than samples to keep for readers that are full. */
+static void write_many_sets(struct group *g)
+{
+	for (int i = 0; i < 2700; i++) {
+		assert_int_equal(apus_publisher_begin_coherent(g->publisher), 0);
+		write_one(g, i % 3);
+		assert_int_equal(apus_publisher_end_coherent(g->publisher), 0);
+	}
+}
+
+static void slow_readers_miss_no_end_of_a_set(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct group g;
+
+		open_group(&g, route, (struct setup){.is_coherent = true, .max_samples = 64});
+		write_many_sets(&g);
+		take_all(&g);
+		close_group(&g);
+	}
+}
+
+/* The quiet writer's declared history has no room for its ends. */
+static void forgotten_ends_hold_no_set_up(void **state)
+{
+	(void)state;
+	for (enum route route = 0; route < ROUTES; route++) {
+		struct group g;
+
+		open_group(&g, route,
+			   (struct setup){.is_coherent = true, .max_samples = 64, .max_quiet = 4});
+		write_many_sets(&g);
+		take_all(&g);
+		route_close(&g.route);
+	}
+}
+
 static void write_key(struct group *g, int writer, const char *key)
 {
 	struct apus_shape shape = {.x = ++g->written};
@@ -381,6 +421,8 @@ int main(void)
 		cmocka_unit_test(a_departed_writer_holds_nothing_up),
 		cmocka_unit_test(coherent_sets_pass_the_merge),
 		cmocka_unit_test(a_backlog_of_sets_arrives_whole),
+		cmocka_unit_test(slow_readers_miss_no_end_of_a_set),
+		cmocka_unit_test(forgotten_ends_hold_no_set_up),
 		cmocka_unit_test(a_replaced_sample_leaves_its_place_empty),
 		cmocka_unit_test(only_takes_that_follow_the_list_keep_its_places),
 	};
