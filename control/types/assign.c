@@ -33,18 +33,26 @@ enum keys {
 	KEYS_SAME  /* not assignability but equivalent() */
 };
 
+/* Which differences in length a reader can follow at the present place. In XCDR1 a nested type has no length of its
+ * own, and the length in a member's header may include padding, which would pass for further members. */
+enum growth {
+	GROWTH_ANY,     /* XCDR2, or the topic type */
+	GROWTH_WRITERS, /* at the end of an appendable topic type, whose reader ignores the rest */
+	GROWTH_NONE
+};
+
 /* Two types found assignable, or being compared right now: then the answer depends on the rest. */
 struct pair {
 	struct apus_wire_type_hash t1, t2;
 	enum keys keys;
-	bool is_followed;
+	enum growth growth;
 };
 
 struct context {
 	const struct apus_ctl_types *types;
 	const struct apus_type_consistency *policy;
 	bool is_xcdr1, by_layout; /* see enum apus_ctl_assign_flag */
-	bool is_followed; /* XCDR1: only the end of the present value shows where the next one starts */
+	enum growth growth;
 	bool missing, is_beyond_limit;
 	char *why;
 	char ids[2][12]; /* see name_of() */
@@ -287,13 +295,6 @@ static bool is_bitmask_holder(uint8_t kind, uint16_t bit_bound)
 	}
 }
 
-static bool bitmasks(struct context *c, const struct view *t1, const struct view *t2)
-{
-	return t1->object->bit_bound == t2->object->bit_bound ||
-	       no(c, "the bitmasks have %u and %u bits", t1->object->bit_bound,
-		  t2->object->bit_bound);
-}
-
 static bool extensibility_agrees(struct context *c, const struct view *t1, const struct view *t2)
 {
 	uint16_t e1 = t1->object->flags & APUS_TYPE_EXTENSIBILITY;
@@ -305,14 +306,15 @@ static bool extensibility_agrees(struct context *c, const struct view *t1, const
 	return e1 == e2 || no(c, "the extensibility differs");
 }
 
-/* ---- enums -------------------------------------------------------------------------------------- */
+/* ---- enums and bitmasks ------------------------------------------------------------------------- */
 
 static bool same_name(const struct apus_wire_type_member *a, const struct apus_wire_type_member *b)
 {
 	return memcmp(a->name_hash, b->name_hash, sizeof(a->name_hash)) == 0;
 }
 
-/* True if a literal of `from` has a counterpart of that value in `in`; *clash: one agrees in half. */
+/* True if a literal of `from` has a counterpart of that value in `in`; *clash: one agrees in half.
+ * A flag has its position in `id`, and the value 0. */
 static bool has_literal(const struct apus_wire_type_object *in,
 			const struct apus_wire_type_member *literal, bool *clash)
 {
@@ -320,7 +322,7 @@ static bool has_literal(const struct apus_wire_type_object *in,
 
 	for (uint32_t i = 0; i < in->member_count; i++) {
 		const struct apus_wire_type_member *l = &in->members[i];
-		bool value = l->value == literal->value;
+		bool value = l->value == literal->value && l->id == literal->id;
 
 		*clash |= value != same_name(l, literal);
 		found |= value;
@@ -359,6 +361,27 @@ static bool enums(struct context *c, const struct view *t1, const struct view *t
 		return no(c,
 			  "enum literals of one name have two values, or of one value two names");
 	return all || !final || no(c, "final enums have different literals");
+}
+
+/* Beyond XTypes, which compares only the bounds: a flag must not arrive as another. */
+static bool bitmasks(struct context *c, const struct view *t1, const struct view *t2)
+{
+	const struct apus_wire_type_object *a = t1->object, *b = t2->object;
+	bool clash = false;
+
+	if (a->bit_bound != b->bit_bound)
+		return no(c, "the bitmasks have %u and %u bits", a->bit_bound, b->bit_bound);
+	if (too_many(c, a, b))
+		return false;
+	for (uint32_t i = 0; i < a->member_count; i++) {
+		has_literal(b, &a->members[i], &clash);
+		if (clash)
+			return no(
+				c,
+				"the flags differ: the reader's bit %u has another name or position for the writer",
+				a->members[i].id);
+	}
+	return true;
 }
 
 /* ---- structs ------------------------------------------------------------------------------------ */
@@ -417,17 +440,22 @@ static const struct apus_wire_type_member *find_id(const struct members *m, uint
 	return NULL;
 }
 
+static const char *name_or_other(const struct context *c, const struct apus_wire_type_member *m)
+{
+	const char *name = known_name(c, m);
+
+	return name ? name : "otherwise";
+}
+
 /* Two members have the same id or the same name, and not both. */
 static bool half_agree(struct context *c, const struct apus_wire_type_member *m1,
 		       const struct apus_wire_type_member *m2)
 {
-	const char *name1 = known_name(c, m1), *name2 = known_name(c, m2);
-
 	if (same_name(m1, m2))
 		return no(c, "member %s has the id %u for the reader, and %u for the writer",
 			  name_of(c, m1), m1->id, m2->id);
 	return no(c, "member %u is named %s by the reader, and %s by the writer", m1->id,
-		  name1 ? name1 : "otherwise", name2 ? name2 : "otherwise");
+		  name_or_other(c, m1), name_or_other(c, m2));
 }
 
 static bool names_agree(struct context *c, const struct members *t1, const struct members *t2)
@@ -465,8 +493,10 @@ static bool order_agrees(struct context *c, const struct members *t1, const stru
 {
 	uint32_t count = t1->count < t2->count ? t1->count : t2->count;
 	const bool is_writers = t2->count > count;
+	const bool may_grow =
+		c->growth == GROWTH_ANY || (c->growth == GROWTH_WRITERS && is_writers);
 
-	if ((final || c->is_followed) && t1->count != t2->count)
+	if ((final || !may_grow) && t1->count != t2->count)
 		return no(c, "only the %s has member %s, and %s", is_writers ? "writer" : "reader",
 			  name_of(c, (is_writers ? t2 : t1)->at[count]),
 			  final ? "the type is final" : NO_LENGTH);
@@ -524,9 +554,12 @@ static bool member_types(struct context *c, const struct apus_wire_type_member *
 }
 
 static bool common_members(struct context *c, const struct members *t1, const struct members *t2,
-			   bool strongly, enum keys keys)
+			   uint16_t flags, enum keys keys)
 {
-	const bool is_followed = c->is_followed;
+	const bool strongly = !(flags & APUS_TYPE_MUTABLE);
+	const bool ignores_rest =
+		strongly && (c->growth == GROWTH_WRITERS ||
+			     (c->growth == GROWTH_ANY && !(flags & APUS_TYPE_FINAL)));
 	uint32_t common = 0;
 
 	for (uint32_t i = 0; i < t1->count; i++) {
@@ -536,9 +569,11 @@ static bool common_members(struct context *c, const struct members *t1, const st
 			continue;
 		common++;
 		c->path[c->path_length++] = t1->at[i];
-		/* An optional member, or one of a mutable struct, has a header with its length. */
-		c->is_followed = c->is_xcdr1 && strongly && !(m2->flags & APUS_MEMBER_OPTIONAL) &&
-				 (is_followed || i + 1 < t1->count || i + 1 < t2->count);
+		if (c->is_xcdr1)
+			c->growth = ignores_rest && i + 1 == t1->count &&
+						    !(m2->flags & APUS_MEMBER_OPTIONAL)
+					    ? GROWTH_WRITERS
+					    : GROWTH_NONE;
 		if (!member_types(c, t1->at[i], m2, strongly, keys))
 			return false;
 		c->path_length--;
@@ -570,7 +605,7 @@ static bool compare_structs(struct context *c, const struct view *v1, const stru
 			if (!find_id(&m[0], m[1].at[i]->id))
 				return no(c, "the writer's type is wider: member %s",
 					  name_of(c, m[1].at[i]));
-	return common_members(c, &m[0], &m[1], !mutable, keys);
+	return common_members(c, &m[0], &m[1], v1->object->flags, keys);
 }
 
 static bool structs(struct context *c, const struct view *v1, const struct view *v2, enum keys keys)
@@ -617,6 +652,10 @@ static bool selected_types(struct context *c, const struct apus_wire_type_member
 {
 	if (!m1 || !m2)
 		return true;
+	if (!c->policy->ignore_member_names && !same_name(m1, m2))
+		return no(c,
+			  "the case of one label is named %s by the reader, and %s by the writer",
+			  name_or_other(c, m1), name_or_other(c, m2));
 	c->path[c->path_length++] = m1;
 	if (!assignable(c, m1->type, m2->type, KEYS_ERASED))
 		return false;
@@ -637,7 +676,8 @@ static bool labels(struct context *c, const struct apus_wire_type_object *of, bo
 
 			if (o && has_label(o, label))
 				*common = true;
-			else if (strictly || (c->is_followed && !of_t1))
+			else if (strictly || (c->growth == GROWTH_NONE && !of_t1 &&
+					      !(of->flags & APUS_TYPE_MUTABLE)))
 				return no(c, "only the %s's union has label %d%s",
 					  of_t1 ? "reader" : "writer", label,
 					  strictly ? "" : ", and " NO_LENGTH);
@@ -672,6 +712,28 @@ static bool union_names(struct context *c, const struct apus_wire_type_object *a
 	return true;
 }
 
+/* A case that both sides have must be selected by one label, or its value is lost. */
+static bool cases_stay(struct context *c, const struct apus_wire_type_object *a,
+		       const struct apus_wire_type_object *b)
+{
+	for (uint32_t i = 0; i < a->member_count && !c->policy->ignore_member_names; i++)
+		for (uint32_t j = 0; j < b->member_count; j++) {
+			const struct apus_wire_type_member *m1 = &a->members[i],
+							   *m2 = &b->members[j];
+			bool stays = !same_name(m1, m2) ||
+				     ((m1->flags | m2->flags) & APUS_MEMBER_DEFAULT);
+
+			for (uint32_t k = 0; k < m2->label_count && !stays; k++)
+				stays = has_label(m1, m2->labels[k]);
+			if (!stays)
+				return no(
+					c,
+					"case %s has other labels for the reader than for the writer",
+					name_of(c, m1));
+		}
+	return true;
+}
+
 static uint64_t label_count(const struct apus_wire_type_object *o)
 {
 	uint64_t count = 0;
@@ -692,15 +754,17 @@ static bool unions(struct context *c, const struct view *v1, const struct view *
 	c->label_work += label_count(a) * label_count(b);
 	if (c->label_work > LABEL_WORK_MAX)
 		return beyond_limit(c, "the types are too large to compare");
-	c->is_followed &= !(a->flags & APUS_TYPE_MUTABLE);
+	if (c->is_xcdr1 && (a->flags & APUS_TYPE_MUTABLE))
+		c->growth = GROWTH_NONE;
 	if ((a->inner_flags ^ b->inner_flags) & APUS_MEMBER_KEY)
 		return no(c, "the discriminator is a key on one side only");
 	if (!union_names(c, a, b) || !labels(c, a, true, b, final, &common) ||
 	    !labels(c, b, false, a, final || c->policy->prevent_type_widening, &common) ||
 	    !selected_types(c, default_of(a), default_of(b)))
 		return false;
-	return common || label_count(a) + label_count(b) == 0 ||
-	       no(c, "the unions have no label in common");
+	if (!common && label_count(a) + label_count(b) > 0)
+		return no(c, "the unions have no label in common");
+	return cases_stay(c, a, b);
 }
 
 /* ---- any kind ----------------------------------------------------------------------------------- */
@@ -709,7 +773,7 @@ static bool unions(struct context *c, const struct view *v1, const struct view *
 static bool is_settled(struct context *c, const struct view *t1, const struct view *t2,
 		       enum keys keys, bool *full)
 {
-	struct pair pair = {t1->hash, t2->hash, keys, c->is_followed};
+	struct pair pair = {t1->hash, t2->hash, keys, c->growth};
 
 	*full = false;
 	if (t1->hash.kind == APUS_WIRE_EK_NONE || t2->hash.kind == APUS_WIRE_EK_NONE)
@@ -719,7 +783,7 @@ static bool is_settled(struct context *c, const struct view *t1, const struct vi
 	for (uint32_t i = 0; i < c->pair_count; i++)
 		if (apus_wire_type_hash_equal(&c->pairs[i].t1, &pair.t1) &&
 		    apus_wire_type_hash_equal(&c->pairs[i].t2, &pair.t2) &&
-		    c->pairs[i].keys == keys && c->pairs[i].is_followed == c->is_followed)
+		    c->pairs[i].keys == keys && c->pairs[i].growth == c->growth)
 			return true;
 	*full = c->pair_count == PAIRS_MAX;
 	if (!*full)
@@ -801,7 +865,8 @@ static bool compare(struct context *c, const struct view *t1, const struct view 
 	if (plain_kind(t1->kind) != plain_kind(t2->kind))
 		return no(c, "the reader has %s, the writer %s", kind_name(t1->kind),
 			  kind_name(t2->kind));
-	c->is_followed |= c->is_xcdr1 && t1->element;
+	if (c->is_xcdr1 && t1->element)
+		c->growth = GROWTH_NONE;
 	switch (t1->kind) {
 	case APUS_TK_STRING8:
 	case APUS_TK_STRING16: return strings(c, t1, t2);
@@ -821,7 +886,7 @@ static bool compare(struct context *c, const struct view *t1, const struct view 
 static bool assignable(struct context *c, const struct apus_wire_type_ref *r1,
 		       const struct apus_wire_type_ref *r2, enum keys keys)
 {
-	const bool is_followed = c->is_followed;
+	const enum growth growth = c->growth;
 	struct view t1, t2;
 	bool full, good;
 
@@ -834,7 +899,7 @@ static bool assignable(struct context *c, const struct apus_wire_type_ref *r1,
 	c->depth++;
 	good = compare(c, &t1, &t2, keys);
 	c->depth--;
-	c->is_followed = is_followed;
+	c->growth = growth;
 	return good;
 }
 
