@@ -248,6 +248,41 @@ static void expect_true(struct apus_waitset *ws, struct apus_condition *only)
 	assert_ptr_equal(out[0], only);
 }
 
+static void a_take_makes_an_instance_not_new(void **state)
+{
+	const struct apus_select not_new = {.view_states = APUS_VIEW_NOT_NEW};
+	struct ends e = ends("driven");
+	struct apus_condition *c, *any;
+	struct apus_waitset *ws;
+	struct apus_sample loan;
+	struct apus_shape s;
+
+	(void)state;
+	assert_int_equal(apus_waitset_create(&ws), 0);
+	assert_int_equal(apus_reader_read_condition(e.r, &not_new, &c), 0);
+	assert_int_equal(apus_reader_query_condition(e.r, NULL, "x >= 0", NULL, 0, NULL, &any), 0);
+	assert_int_equal(apus_waitset_attach(ws, c), 0);
+	for (int way = 0; way < 3; way++) {
+		put_numbered(&e, way);
+		put_numbered(&e, way);
+		expect_true(ws, NULL);
+		if (way == 0) {
+			assert_int_equal(apus_take_next(e.r, &s, NULL, NULL), 1);
+		} else {
+			assert_int_equal(way == 1 ? apus_take(e.r, &loan, 1, NULL)
+						  : apus_take_where(any, &loan, 1),
+					 1);
+			assert_int_equal(apus_return(e.r, &loan, 1), 0);
+		}
+		expect_true(ws, c);
+		assert_int_equal(consume(e.r, c, true), 1);
+	}
+	apus_waitset_destroy(ws);
+	apus_condition_destroy(c);
+	apus_condition_destroy(any);
+	apus_participant_destroy(e.p);
+}
+
 static void a_condition_for_each_instance(void **state)
 {
 	struct ends e = ends("driven");
@@ -499,6 +534,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(guard_conditions),
 		cmocka_unit_test(read_and_query_conditions),
+		cmocka_unit_test(a_take_makes_an_instance_not_new),
 		cmocka_unit_test(a_condition_for_each_instance),
 		cmocka_unit_test(the_end_of_an_access_shows_an_instance),
 		cmocka_unit_test(a_query_finds_samples_that_it_has_passed),

@@ -248,14 +248,19 @@ static APUS_ALWAYS_INLINE bool emit(struct apus_dp_reader *r, struct apus_dp_wal
 	return true;
 }
 
-static APUS_ALWAYS_INLINE void finish(struct apus_dp_history *h, const struct apus_dp_walk *walk,
+static APUS_ALWAYS_INLINE void finish(struct apus_dp_reader *r, const struct apus_dp_walk *walk,
 				      bool is_loan, struct apus_sample_info *info)
 {
+	struct apus_dp_history *h = &r->inbox.history;
 	const uint32_t idx = (uint32_t)info->sample_rank - 1;
+	struct apus_dp_instance *i = apus_dp_history_instance(h, &h->entries[idx]);
 
+	/* The samples that a take leaves are no longer new, which may make a condition true. */
+	if (APUS_UNLIKELY(i->view_new) && walk->take && i->first != APUS_DP_NONE)
+		apus_dp_watched_tell(&r->watched, APUS_STATUS_DATA_AVAILABLE);
 	apus_dp_walk_finish(h, walk, idx, info);
 	if (!is_loan)
-		apus_dp_history_unpin(h, apus_dp_history_instance(h, &h->entries[idx]));
+		apus_dp_history_unpin(h, i);
 }
 
 /* Adds up to `max` selected entries to the results, whose earlier samples need none of them grouped. Returns true if
@@ -284,14 +289,14 @@ static APUS_ALWAYS_INLINE bool walk_history(struct apus_dp_reader *r,
 		if (info)
 			unfinished += emit(r, &walk, idx, take, is_loan, info);
 		else if (emit(r, &walk, idx, take, is_loan, &scratch->info)) /* it needs no ranks */
-			finish(h, &walk, is_loan, &scratch->info);
+			finish(r, &walk, is_loan, &scratch->info);
 	}
 	for (; unfinished; first++) {
 		struct apus_sample_info *info = apus_dp_take_info(take, first, is_loan);
 
 		if (info->sample_rank) {
 			unfinished--;
-			finish(h, &walk, is_loan, info);
+			finish(r, &walk, is_loan, info);
 		}
 	}
 	return idx == APUS_DP_NONE;
