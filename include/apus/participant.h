@@ -152,7 +152,7 @@ APUS_API int apus_type_lookup(struct apus_participant *participant,
  * receives a sentence where the types differ, else "". Two remote endpoints are compared by the rules
  * of this participant.
  * Returns the policy (0 or positive), APUS_EAGAIN (parts of the types are being asked for: try again
- * soon), APUS_ENOENT (no such endpoint), APUS_EINVAL (not a writer and a reader).
+ * soon; why_out has any difference found so far), APUS_ENOENT (no such endpoint), APUS_EINVAL (not a writer and a reader).
  */
 APUS_API int apus_pair_mismatch(struct apus_participant *participant,
 				const struct apus_guid *writer, const struct apus_guid *reader,

@@ -200,7 +200,9 @@ static PyObject *mismatch(PyObject *Py_UNUSED(module), PyObject *arguments)
 		WITHOUT_GIL(rc = apus_pair_mismatch(h->entity, pair, pair + 1, why, sizeof(why)));
 	if (rc == APUS_EAGAIN) {
 		rc = APUS_POLICY_TYPE;
-		snprintf(why, sizeof(why), "the peer has not sent its version of the type yet");
+		if (!*why)
+			snprintf(why, sizeof(why),
+				 "the peer has not sent its version of the type yet");
 	}
 	if (rc == 0 || rc == APUS_ENOENT)
 		return unpinned(h, Py_NewRef(Py_None));

@@ -188,6 +188,8 @@ class Types(Case):
         self.start("pub", "Versions", "--idl", paths[1], "--wait-matched", "1")
         self.assertTrue(any('warning: reader "Versions"' in line and "incompatible type T: " in line
                             for line in sub.stderr))
+        _, _, err = run("sub", "Versions", "--idl", paths[0], "--timeout", "1")
+        self.assertNotIn("has not sent its definition", err.partition("incompatible type T: ")[2])
 
 
 class Losses(Case):

@@ -101,10 +101,10 @@ static void explain_pair(struct apus_participant *participant, const struct surv
 	struct apus_route route;
 
 	guid_to_text(other, guid);
-	if (policy == APUS_EAGAIN)
+	if (policy == APUS_EAGAIN && !*why)
 		complain("%s %s has another version of the type and has not sent its definition",
 			 kind, guid);
-	else if (policy == APUS_POLICY_TYPE)
+	else if (policy == APUS_POLICY_TYPE || policy == APUS_EAGAIN)
 		complain("%s %s does not match: it has the type %s%s%s", kind, guid,
 			 s->others[idx].type, *why ? ": " : "", why);
 	else if (policy > 0)

@@ -151,15 +151,15 @@ int apus_type_lookup(struct apus_participant *participant, const struct apus_gui
 static int explain(struct apus_participant *p, const struct apus_wire_endpoint_record *w,
 		   const struct apus_wire_endpoint_record *r, char *why, size_t why_bytes)
 {
+	const bool is_fetching = apus_ctl_domain_is_fetching(p, w, r, why_bytes > 1);
 	char reason[APUS_CTL_ASSIGN_WHY_BYTES] = "";
 
-	if (apus_ctl_domain_is_fetching(p, w, r, why_bytes > 1)) {
-		apus_dp_worker_wake(p->control);
-		return APUS_EAGAIN;
-	}
-	apus_ctl_domain_explain_types(p, w, r, reason);
-	snprintf(why, why_bytes, "%s", reason);
-	return APUS_POLICY_TYPE;
+	if (apus_ctl_domain_explain_types(p, w, r, reason) || !is_fetching)
+		snprintf(why, why_bytes, "%s", reason);
+	if (!is_fetching)
+		return APUS_POLICY_TYPE;
+	apus_dp_worker_wake(p->control);
+	return APUS_EAGAIN;
 }
 
 /* The policy at hand, with a sentence where it is one of types. Under lock. */
