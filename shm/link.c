@@ -580,10 +580,12 @@ static int sweep(const char *directory, bool remove_dead, int probe,
 			continue;
 		alive = apus_shm_answers(directory, entry->d_name);
 		/* It may have begun to listen meanwhile; one that begins only now looks again itself. */
-		if (!alive && remove_dead && !(alive = apus_shm_answers(directory, entry->d_name)))
-			(void)unlink(at.sun_path);
+		if (!alive && remove_dead)
+			alive = apus_shm_answers(directory, entry->d_name);
 		if (found)
 			found(user, entry->d_name, alive);
+		if (!alive && remove_dead)
+			(void)unlink(at.sun_path);
 		n++;
 	}
 	closedir(dir);

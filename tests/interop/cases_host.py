@@ -2,6 +2,8 @@
 """Programs of one host meet whatever their network, and a restarted reader does not wait for its dead self."""
 
 import functools
+import os
+import socket
 import time
 
 import cases_dpdk
@@ -88,3 +90,20 @@ def restarted_on_other_ports():
         world.apus("ls", "--wait", "0.1", "-s", "interfaces=lo", *own, host="b").wait(30)
         world.sub("apus", "Square", count=2000, timeout=60, extra=own).finish(90)
         pub.kill()
+
+
+@case("host/restarted-reader/draft-of-a-live-one")
+def draft_is_no_death():
+    """A starting participant's socket has a draft's name, and refuses connections."""
+    with World(two_hosts=True) as world:
+        folder = f"{world.directory}/b"
+        own = ("-s", "shm=off", "-s", f"stats.directory={folder}")
+        sub = world.sub("apus", "Square", count=300, extra=own)
+        pub = world.pub("apus", "Square", count=300, rate=100, matched=1, keep_all=True)
+        sub.wait_sample()
+        (name,) = os.listdir(folder)
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as draft:
+            draft.bind(f"{folder}/~{name}")
+        world.apus("ls", "--wait", "0.5", *own, host="b").wait(30)
+        equal([sample.x for sample in sub.finish()], list(range(1, 301)), "samples")
+        pub.finish()

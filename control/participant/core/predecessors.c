@@ -5,6 +5,7 @@
 #include "control/participant/core/participant.h"
 #include "shm/link.h"
 
+#include <ctype.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -23,38 +24,37 @@
 #define KEEP_SECONDS 30
 #define TAG_DIGITS   8
 
-/* Returns true for the first to find a socket dead. That one zeroes its modification time, which also
- * sets its change time to now. */
-static bool age_socket(const char *directory, const char *name)
+/* The first to find a socket dead zeroes its modification time, which also sets its change time to now. */
+static void age_socket(const char *path, const struct stat *st)
 {
-	char path[PATH_MAX];
-	struct stat st;
-
-	snprintf(path, sizeof(path), "%s/%s", directory, name);
-	if (lstat(path, &st) != 0)
-		return true;
-	if (st.st_mtime != 0)
+	if (st->st_mtime != 0)
 		(void)utimensat(AT_FDCWD, path, (const struct timespec[2]){0}, AT_SYMLINK_NOFOLLOW);
-	else if (labs(time(NULL) - st.st_ctime) > KEEP_SECONDS)
+	else if (labs(time(NULL) - st->st_ctime) > KEEP_SECONDS)
 		(void)unlink(path);
-	return st.st_mtime != 0;
 }
 
 static void note(void *user, const char *name, bool is_alive)
 {
 	struct apus_ctl_predecessors *s = user;
 	const size_t length = strlen(name);
-	const bool is_news = !is_alive && age_socket(s->directory, name);
+	char path[PATH_MAX];
+	struct stat st;
 	uint32_t tag;
 
-	if (is_alive || length < 2 * sizeof(struct apus_prefix))
+	snprintf(path, sizeof(path), "%s/%s", s->directory, name);
+	/* A name that has gone meanwhile was removed by its owner. */
+	if (is_alive || lstat(path, &st) != 0)
+		return;
+	age_socket(path, &st);
+	/* A live participant's socket has a draft's name until it listens (shm/link.c). */
+	if (!isxdigit((unsigned char)name[0]) || length < 2 * sizeof(struct apus_prefix))
 		return;
 	tag = (uint32_t)strtoul(name + length - TAG_DIGITS, NULL, 16);
 	if (apus_wire_dead_has(&s->dead, tag))
 		return;
 	if (s->dead.count < APUS_WIRE_DEAD_MAX)
 		s->dead.tags[s->dead.count++] = tag;
-	else if (is_news)
+	else if (st.st_mtime != 0) /* news comes first */
 		s->dead.tags[tag % APUS_WIRE_DEAD_MAX] = tag;
 }
 
