@@ -62,6 +62,12 @@ static void create_gate(struct apus_dp_worker *w, int queue_fd)
 		close(gate);
 }
 
+void apus_dp_worker_prepare_stand_in(struct apus_dp_worker *w)
+{
+	if (w->allows_stand_in && w->gate_fd < 0)
+		create_gate(w, apus_dp_queue_fd(w->config.queue));
+}
+
 static void set_gate(struct apus_dp_worker *w, int stand_in_fd)
 {
 	w->stand_in_fd = stand_in_fd;
@@ -89,8 +95,7 @@ int apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 	const struct apus_mono next = apus_dp_worker_arm(worker);
 	uint64_t count;
 
-	if (worker->allows_stand_in && worker->gate_fd < 0)
-		create_gate(worker, fds[QUEUE].fd);
+	apus_dp_worker_prepare_stand_in(worker);
 	if (worker->is_muted)
 		apus_dp_worker_set_gate(worker, false);
 	if (worker->gate_fd >= 0) {
