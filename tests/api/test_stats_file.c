@@ -424,7 +424,7 @@ static void killed_while_making_it(void **state)
 	kill(keeper, SIGKILL);
 	assert_int_equal(waitpid(keeper, NULL, 0), keeper);
 	assert_int_equal(opened, APUS_ENOENT);
-	snprintf(draft, sizeof(draft), "/tmp/.apus-stats-%d.draft", (int)getpid());
+	snprintf(draft, sizeof(draft), "/tmp/.apus-stats-test-%d.draft", (int)getpid());
 	assert_int_equal(access(draft, F_OK), 0);
 	p = participant();
 	assert_int_equal(apus_stats_open(path, &stats), 0);
@@ -443,7 +443,7 @@ static void drafts_are_not_adopted(void **state)
 	struct stat st;
 
 	(void)state;
-	snprintf(draft, sizeof(draft), "/tmp/.apus-stats-%d.draft", (int)getpid());
+	snprintf(draft, sizeof(draft), "/tmp/.apus-stats-test-%d.draft", (int)getpid());
 	save("", 0);
 	assert_int_equal(link(copy, draft), 0);
 	p = participant();
@@ -464,7 +464,7 @@ int main(void)
 					   cmocka_unit_test(killed_while_making_it),
 					   cmocka_unit_test(drafts_are_not_adopted)};
 
-	snprintf(path, sizeof(path), "/tmp/apus-stats-%d", (int)getpid());
-	snprintf(copy, sizeof(copy), "/tmp/apus-stats-%d-copy", (int)getpid());
+	snprintf(path, sizeof(path), "/tmp/apus-stats-test-%d", (int)getpid());
+	snprintf(copy, sizeof(copy), "/tmp/apus-stats-test-%d-copy", (int)getpid());
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
