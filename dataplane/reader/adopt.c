@@ -46,6 +46,8 @@ static void end_match(struct apus_dp_reader_state *s, bool has_parted, struct ap
 		APUS_LIST_REMOVE(r->worker->ack_list, s, ack_next);
 	r->worker->other_matches--;
 	r->room.promised -= s->promised;
+	if (r->room.firm == s)
+		r->room.firm = NULL;
 	apus_dp_wheel_cancel(&r->worker->wheel, &s->net.timer);
 	APUS_DLIST_REMOVE(s, chain_next, chain_link);
 	if (!r->config.sink)

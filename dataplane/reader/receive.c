@@ -51,6 +51,8 @@ void apus_dp_reader_note_trouble(struct apus_dp_reader_state *s, apus_seq seq,
 	if (refusal) {
 		if (result == APUS_DP_REFUSED && s->reliable && (s->local || s->shm))
 			s->refused = seq;
+		else if (result == APUS_DP_REFUSED && s->promised && seq < s->promised_end)
+			s->is_overtaken = true;
 		apus_dp_reader_note_limit(r, refusal, instance,
 					  result != APUS_DP_REFUSED || !s->reliable);
 	}

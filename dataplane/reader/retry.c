@@ -27,10 +27,14 @@ static bool spares_rings(const struct apus_dp_reader *r)
 
 static void promise(struct apus_dp_reader_state *s, int64_t places, struct apus_mono now)
 {
+	struct apus_dp_reader_room *room = &s->reader->room;
+
 	places = apus_dp_reader_shares(s->reader, now) ? apus_seq_max(places, 0) : 0;
-	s->reader->room.promised += places - s->promised;
+	room->promised += places - s->promised;
 	s->promised = places;
 	s->promised_end = s->net.window.next + places;
+	if (!places && room->firm == s)
+		room->firm = NULL;
 }
 
 /* Gives a waiting writer its room. What it cannot fill at once is promised to it, or a nearer writer would take
@@ -61,6 +65,10 @@ static bool serve(struct apus_dp_reader_state *s, bool spare, bool gathers, stru
 			const uint32_t room = apus_dp_reader_room_for(s, now);
 
 			promise(s, room, now);
+			if (s->is_overtaken && s->promised && !r->room.firm) {
+				r->room.firm = s;
+				s->is_overtaken = false;
+			}
 			if (gathers && apus_dp_reader_is_little(r, room) &&
 			    (!lacks || apus_dp_reader_shares(r, now)))
 				return true;
@@ -85,13 +93,13 @@ static bool gathers_room(struct apus_dp_reader *r, uint32_t taken, struct apus_m
 }
 
 /* The writers get room in turns, whatever their route. A turn ends when the writer has got more than a little,
- * or when the promises lapse (scene reader/room-in-turns). */
+ * or when the promises lapse (scene reader/room-in-turns). A second promise of the same room is no turn. */
 void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, struct apus_mono now)
 {
 	const bool lapses = reader->match_count > 1 && reader->inbox.history.options.keep_all &&
 			    !apus_dp_reader_shares(reader, now);
 	const bool spare = taken && !lapses && spares_rings(reader);
-	bool waits = false;
+	bool waits = false, is_dealt_out = false;
 
 	if (!reader->room.any_refused ||
 	    (spare && reader->room.shm_spared && reader->match_count == 1) ||
@@ -108,7 +116,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, str
 	if (lapses)
 		reader->room.promised_until = apus_mono_add(now, PROMISE_NS);
 	for (uint32_t i = reader->room.turn, end = i + reader->match_count; i < end; i++) {
-		int64_t got = apus_dp_reader_room(reader) - reader->room.promised;
+		int64_t got = apus_dp_reader_room(reader) - reader->room.promised, left;
 
 		if (taken && reader->match_count > FEW_WRITERS &&
 		    apus_dp_reader_room(reader) == 0) {
@@ -116,9 +124,11 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, str
 			break;
 		}
 		waits |= serve(reader->matches[i % reader->match_count], spare, !lapses, now);
-		got -= apus_dp_reader_room(reader) - reader->room.promised;
-		if (got <= 0)
+		left = apus_dp_reader_room(reader) - reader->room.promised;
+		got -= left;
+		if (got <= 0 || is_dealt_out)
 			continue;
+		is_dealt_out = left <= 0;
 		reader->room.dealt += (uint32_t)got;
 		if (lapses || !apus_dp_reader_is_little(reader, reader->room.dealt))
 			reader->room.dealt = 0;

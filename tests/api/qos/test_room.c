@@ -78,6 +78,10 @@ static void take_until(struct fixture *f, uint32_t total, uint32_t at_once)
 		}
 		assert_int_equal(apus_return(f->r, samples, (uint32_t)count), 0);
 		route_poll(&f->p);
+		/* A slow reader: the repairs of both writers arrive before the next take. */
+		if (f->p.route == ROUTE_UDP && total < BACKLOG &&
+		    (f->taken[0] + f->taken[1]) % PLACES < (uint32_t)count)
+			route_settle(&f->p);
 	}
 }
 
