@@ -70,8 +70,8 @@ struct apus_raw_losses {
  * Creates a raw reader; destroy it before its participant. It has no history, so it takes
  * no filter_class, last_value, watch, resume or coherent subscriber. The raw readers of a subscriber with ordered
  * access at group scope pass a publisher's changes on in the order in which they were written. The handler is copied, and may be called before
- * this call returns. A filter needs the real type. Of the QoS, only the policies that decide matching,
- * max_sample_bytes and max_matches have an effect. Any thread. Returns as apus_reader_new().
+ * this call returns. A filter needs the real type, and passes the samples that it cannot read.
+ * Of the QoS, only the policies that decide matching, max_sample_bytes and max_matches have an effect. Any thread. Returns as apus_reader_new().
  */
 APUS_API int apus_raw_reader_new(struct apus_participant *participant,
 				 const struct apus_reader_options *options,

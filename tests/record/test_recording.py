@@ -213,6 +213,18 @@ def test_a_filter_while_recording(rig):
     equal([line["data"] for line in rig.samples("a.mcap")], [quote(n) for n in (97, 98, 99)])
 
 
+def test_a_sample_that_the_filter_cannot_read(rig):
+    """The writer announces no type, and its samples end before the member that the filter needs."""
+    (rig.dir / "short.idl").write_text("@final struct T { long a; };")
+    (rig.dir / "long.idl").write_text("@final struct T { long a; long b; };")
+    recorder = rig.start("record", "-o", "a.mcap", "--idl", "long.idl", "--filter", "b > 0", "--count", 2)
+    rig.publish("T", [{"a": 1}, {"a": 2}], "--idl", "short.idl", "--set", "announce_types=never")
+    recorder.wait()
+    equal(["payload" in line for line in rig.samples("a.mcap")], [True, True])
+    info = rig.run("info", "a.mcap", "--samples", "--filter", "b > 0")
+    equal((info.lines(), info.err.count("cannot read them")), ([], 1))
+
+
 def test_a_failover_is_replayed(rig):
     qos = RELIABLE + ",ownership=exclusive"
     recorder = rig.start("record", "-o", "a.mcap", "--count", 3)

@@ -474,7 +474,8 @@ const struct command cmd_record = {
 	"Records the topics that match a shell PATTERN, or all topics, as their writers appear. It runs\n"
 	"until a signal ends it, and then prints what it recorded and what it missed.\n"
 	"The parts of a split recording are named FILE_0000.mcap, FILE_0001.mcap and so on.\n"
-	"A topic whose type does not fit the filter is recorded unfiltered, with a warning.\n",
+	"A topic whose type does not fit the filter is recorded unfiltered, with a warning.\n"
+	"A sample that the filter cannot read is recorded too.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

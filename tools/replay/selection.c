@@ -62,6 +62,16 @@ bool selection_open_filter(const struct selection *s, const struct track *t,
 
 bool selection_passes(const struct apus_filter *filter, const struct apus_raw_sample *s)
 {
-	return !filter || !s->payload || s->key_only ||
-	       apus_filter_match(filter, s->payload, s->payload_bytes) == 1;
+	static bool has_warned;
+	int verdict;
+
+	if (!filter || !s->payload || s->key_only)
+		return true;
+	verdict = apus_filter_match(filter, s->payload, s->payload_bytes);
+	if (verdict < 0 && !has_warned) {
+		has_warned = true;
+		complain("warning: samples that do not fit their type are left out, since --filter "
+			 "cannot read them; `apus info --samples` shows them");
+	}
+	return verdict == 1;
 }

@@ -32,7 +32,8 @@ int selection_apply(const struct selection *selection, struct recording *recordi
 /** Compiles the filter for a selected track. Returns false without memory; NULL means no filter. */
 bool selection_open_filter(const struct selection *selection, const struct track *track,
 			   struct apus_filter **filter_out);
-/** Whether a change passes a filter, which may be NULL. Changes without data always do. */
+/** Whether a change passes a filter, which may be NULL. Changes without data always do.
+ *  The first sample that a filter cannot read gets a warning. One thread only. */
 bool selection_passes(const struct apus_filter *filter, const struct apus_raw_sample *sample);
 
 #endif

@@ -163,11 +163,12 @@ const struct apus_raw_sample *apus_raw_sample_standard(const struct apus_raw_sam
 	return &r->converted.sample;
 }
 
+/* A sample that the filter cannot read passes, so that a recording keeps it. */
 static bool passes_filter(const struct apus_raw_reader *r, const struct apus_raw_sample *sample)
 {
 	const struct apus_raw_sample *s = apus_raw_sample_standard(sample, r->type);
 
-	return apus_filter_match(r->filter, s->payload, s->payload_bytes) == 1;
+	return apus_filter_match(r->filter, s->payload, s->payload_bytes) != 0;
 }
 
 static void deliver(void *user, const struct apus_dp_sink_sample *s, struct apus_mono received)
