@@ -50,6 +50,8 @@ void ledger_confirm(int first, int last)
 			continue;
 		model.confirmed_ns[order] = now();
 		model.has_late_day |= day_of(order) < day_of(model.written);
+		model.is_written_late[order] |= day_of(order) < day_of(model.confirmed);
+		model.confirmed = MAX(model.confirmed, order);
 		totals->confirmed++;
 		trace(NULL, "%d is confirmed", order);
 	}

@@ -61,3 +61,5 @@ test('sim-failover-wrong-clock-at-start', sim_failover, args: '8800098', suite: 
 test('sim-failover-wrong-clock-at-first-start', sim_failover, args: '1001894734', suite: 'unit', timeout: 120)
 # A reader has a value that no store has heard, and the next writer's clock is behind.
 test('sim-failover-unheard-value', sim_failover, args: '748227412', suite: 'unit', timeout: 120)
+# A gateway that was cut off brings its day after the next gateway's day has been confirmed.
+test('sim-failover-overlapping-day', sim_failover, args: '394324705', suite: 'unit', timeout: 120)

@@ -74,9 +74,11 @@ extern struct model {
 	int64_t max_age_ns;
 	int count;
 	struct actor actors[ACTORS_MAX];
-	int written;                      /* the highest order so far */
-	int64_t written_ns[ORDERS + 1];   /* the first time; 0: never */
-	bool is_written_late[ORDERS + 1]; /* after a later day, and before its confirmation */
+	int written;                    /* the highest order so far */
+	int64_t written_ns[ORDERS + 1]; /* the first time; 0: never */
+	int confirmed;                  /* the highest order */
+	/* Unconfirmed when a later day was confirmed, or written after one: its writer has overlapped the next. */
+	bool is_written_late[ORDERS + 1];
 	bool is_contested[KEYS_MAX];      /* the writers of two days have overlapped on it */
 	int64_t confirmed_ns[ORDERS + 1]; /* 0: not confirmed */
 } model;
