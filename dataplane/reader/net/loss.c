@@ -6,6 +6,7 @@
 #include "wire/rtps/message.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 void apus_dp_reader_lose(struct apus_dp_reader_state *s, uint64_t count)
 {
@@ -51,10 +52,17 @@ static uint64_t count_lost(const struct apus_dp_reader_state *s)
 void apus_dp_tally_reach(struct apus_dp_reader_state *s, apus_seq end)
 {
 	struct apus_dp_tallies *t = &s->net.tallies;
+	struct apus_dp_window *w = &s->net.window;
 
 	while (t->next.end && t->next.end <= end) {
-		apus_dp_reader_lose(s, count_lost(s));
-		s->net.window.lost = 0;
+		const uint64_t lost = count_lost(s);
+
+		apus_dp_reader_lose(s, lost);
+		/* The next tally may be of a new match at the writer, and then needs the window's count of the numbers
+		 * behind this one (found/outage-behind-tally). */
+		w->lost = w->lost > lost && apus_dp_window_has_hole(w, t->next.end - 1)
+				  ? MIN(w->lost - lost, (uint64_t)(w->next - t->next.end))
+				  : 0;
 		t->arrived = 0;
 		t->reached = t->next;
 		t->next = t->latest.end > t->reached.end ? t->latest : (struct apus_dp_tally){0};
