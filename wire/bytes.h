@@ -138,7 +138,7 @@ static inline void apus_wire_sink_u16(struct apus_wire_sink *w, uint16_t v)
 {
 	uint8_t *p = apus_wire_sink_room(w, 2);
 
-	if (p)
+	if (!w->failed)
 		apus_wire_store_u16le(p, v);
 }
 
@@ -146,7 +146,7 @@ static inline void apus_wire_sink_u32(struct apus_wire_sink *w, uint32_t v)
 {
 	uint8_t *p = apus_wire_sink_room(w, 4);
 
-	if (p)
+	if (!w->failed)
 		apus_wire_store_u32le(p, v);
 }
 
@@ -154,7 +154,7 @@ static inline void apus_wire_sink_bytes(struct apus_wire_sink *w, const void *by
 {
 	uint8_t *p = apus_wire_sink_room(w, count);
 
-	if (p && count)
+	if (!w->failed && count)
 		memcpy(p, bytes, count);
 }
 
@@ -162,7 +162,7 @@ static inline void apus_wire_sink_zeros(struct apus_wire_sink *w, size_t count)
 {
 	uint8_t *p = apus_wire_sink_room(w, count);
 
-	if (p && count)
+	if (!w->failed && count)
 		memset(p, 0, count);
 }
 
