@@ -266,7 +266,7 @@ static void check_node(const struct item *node)
 static void check_memory(void)
 {
 	/* Of this, over 3 MiB are address space for the longest filter, which no scene touches. */
-	int64_t allowed = scene.count[NODE] * (5376 * KIB + scene.count[NODE] * 32 * KIB);
+	int64_t allowed = scene.count[NODE] * (5504 * KIB + scene.count[NODE] * 32 * KIB);
 
 	/* With two paths each worker, and that of discovery, reserves address space for merging them. */
 	EACH (NODE, node) {

@@ -35,14 +35,17 @@ static int64_t find_missing(const struct item *writer, const struct item *reader
 	return index >= first ? index : -1;
 }
 
-/* Returns a key that the only writer has ended and that the reader takes for alive, or -1. */
+/* Returns a key that the only writer has ended and that the reader takes for alive, or -1. Another vendor's samples
+ * from before the match may come with holes. */
 static int64_t find_unended(const struct item *writer, const struct item *reader)
 {
 	bool *is_seen = allocate((size_t)writer->keys + 1);
+	const struct pair *pair = pair_of(writer, reader);
+	const int64_t first = MAX(pair->at_writer.first_index,
+				  node_of(writer)->vendor ? pair->at_writer.begun_index : 0);
 	int64_t found = -1;
 
-	for (int64_t index = record_of(writer)->written;
-	     index-- > pair_of(writer, reader)->at_writer.first_index;) {
+	for (int64_t index = record_of(writer)->written; index-- > first;) {
 		const uint32_t key = sample_key(writer, index);
 
 		if (!is_seen[key] && sample_ends(writer, index) && record_of(reader)->is_alive[key])

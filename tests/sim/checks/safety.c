@@ -278,12 +278,19 @@ static bool is_network_perfect(void)
 	       !scene.first[NO_MULTICAST] && !scene.first[BACKUP] && !scene.first[CHANGE];
 }
 
+/* A best-effort reader holds no writer back, so a short history gives way while the writer has to wait. */
+static bool may_give_way(const struct item *writer)
+{
+	return writer->max_samples && writer->max_samples < writer->count &&
+	       (writer->limit || scene.count[WRITER] > 1);
+}
+
 /* Whether no QoS lets the writer or the reader drop a sample. */
 static bool keeps_every_sample(const struct item *writer, const struct item *reader)
 {
 	return !writer->depth && !reader->depth && !record_of(reader)->lacked_room &&
 	       writer->lifespan == NEVER && !writer->exclusive && !writer->coherent &&
-	       reader->refilter == NEVER && !may_expire(writer, reader);
+	       reader->refilter == NEVER && !may_expire(writer, reader) && !may_give_way(writer);
 }
 
 void check_best_effort(void)
