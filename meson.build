@@ -36,7 +36,7 @@ lto_link_args = []
 if is_lto and not get_option('b_lto')
   add_project_arguments('-flto', '-ffat-lto-objects', language: 'c')
   add_project_link_arguments('-fno-lto', language: ['c', 'cpp'])
-  lto_link_args = ['-flto=auto']
+  lto_link_args = ['-flto', '-flto=auto'] # only the plain form cancels -fno-lto
 endif
 
 # Installed commands find the library from their own place, so the installed tree can be moved.
