@@ -25,7 +25,8 @@
 #define APUS_FLATTEN
 #else
 #define APUS_ALWAYS_INLINE inline __attribute__((always_inline))
-/* For a function so large that the compiler would stop inlining even its smallest callees. */
+/* For a function so large that the compiler would stop inlining even its smallest callees. With link-time
+ * optimisation this reaches into other files, so each rare step that it calls needs APUS_NOINLINE. */
 #define APUS_FLATTEN       __attribute__((flatten))
 #endif
 #define APUS_NOINLINE __attribute__((noinline))

@@ -2,6 +2,7 @@
 /* The heap of alarms; see alarm.h. */
 #include "dataplane/core/alarm.h"
 
+#include "base/atomics.h"
 #include "base/fresh.h"
 
 #include <apus/core.h>
@@ -69,8 +70,8 @@ static void follow(struct apus_dp_alarms *a)
 			(struct apus_mono){a->heap[0]->due.ns | (APUS_DP_WHEEL_TICK_NS - 1)});
 }
 
-void apus_dp_alarm_set(struct apus_dp_alarms *alarms, struct apus_dp_alarm *alarm,
-		       struct apus_mono due)
+APUS_NOINLINE void apus_dp_alarm_set(struct apus_dp_alarms *alarms, struct apus_dp_alarm *alarm,
+				     struct apus_mono due)
 {
 	struct apus_mono before = alarm->due;
 

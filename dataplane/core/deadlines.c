@@ -149,7 +149,8 @@ void apus_dp_deadlines_stop(struct apus_dp_deadlines *d, uint32_t idx, struct ap
 	bank(d, idx, now);
 }
 
-void apus_dp_deadlines_restart(struct apus_dp_deadlines *d, uint32_t idx, struct apus_mono now)
+APUS_NOINLINE void apus_dp_deadlines_restart(struct apus_dp_deadlines *d, uint32_t idx,
+					     struct apus_mono now)
 {
 	apus_dp_deadlines_stop(d, idx, now);
 	start(d, idx, now);

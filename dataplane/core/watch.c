@@ -146,7 +146,7 @@ void apus_dp_watch_fire(struct apus_dp_watch *watch)
 		apus_dp_target_raise(t);
 }
 
-void apus_dp_watched_fire(struct apus_dp_watched *watched, uint32_t kinds)
+APUS_NOINLINE void apus_dp_watched_fire(struct apus_dp_watched *watched, uint32_t kinds)
 {
 	for (struct apus_dp_watch *w = watched->first; w; w = w->next)
 		if (w->mask & kinds)

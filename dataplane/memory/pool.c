@@ -311,7 +311,7 @@ static uint32_t uncut_line(const struct apus_dp_pool *pool)
 
 static void free_outgrown(struct apus_dp_pool *pool, uint32_t size_class);
 
-uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
+APUS_NOINLINE uint8_t *apus_dp_pool_get_new(struct apus_dp_pool *pool, uint32_t payload_bytes)
 {
 	const uint32_t size_class = pool->fixed_bytes ? 0 : apus_dp_pool_class(payload_bytes);
 	const size_t stride = pool->fixed_bytes ? (size_t)pool->fixed_bytes + APUS_DP_SLOT_PAYLOAD

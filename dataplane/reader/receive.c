@@ -9,7 +9,7 @@
 
 static const struct apus_dp_marks no_marks;
 
-void apus_dp_reception_catch_up(struct apus_dp_reader *r, struct apus_mono now)
+APUS_NOINLINE void apus_dp_reception_catch_up(struct apus_dp_reader *r, struct apus_mono now)
 {
 	if (r->config.sink)
 		return;

@@ -36,7 +36,7 @@ static void apply(const struct apus_dp_noted_key *n)
 		apus_dp_deadlines_activity(&t->deadlines, apus_dp_instance_idx(i), n->at);
 }
 
-void apus_dp_noted_apply(struct apus_dp_noted *noted)
+APUS_NOINLINE void apus_dp_noted_apply(struct apus_dp_noted *noted)
 {
 	const struct apus_dp_noted_key *const end = noted->keys + noted->count;
 
