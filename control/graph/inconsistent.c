@@ -34,7 +34,7 @@ static bool compares_keys(const struct apus_ctl_graph *g, const struct apus_guid
 
 #define ONLY_KEY(side) \
 	"only the " side "'s type has a key; declare the same key members on both sides"
-#define OR_LENIENT ", or override with the setting type_matching = lenient on both sides"
+#define OR_LENIENT ", or set type_matching = lenient and announce_types = never on both sides"
 
 const char *apus_ctl_graph_key_mismatch(const struct apus_ctl_graph *g, const struct apus_guid *a,
 					const struct apus_guid *b)

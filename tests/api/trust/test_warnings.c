@@ -118,7 +118,7 @@ static void a_key_on_one_side_does_not_match(void **state)
 			r = make_reader(&pair, "Orders", types[!i], reliable_qos());
 			await_warning(&pair, "writer \"Orders\" does not match reader");
 			await_warning(&pair, causes[i]);
-			await_warning(&pair, "override with the setting type_matching = lenient");
+			await_warning(&pair, "or set type_matching = lenient and announce_types");
 			await_inconsistent(&pair, r, 1);
 			assert_int_equal(apus_writer_matched(w), 0);
 			assert_int_equal(apus_reader_matched(r), 0);
