@@ -213,6 +213,19 @@ def test_a_filter_while_recording(rig):
     equal([line["data"] for line in rig.samples("a.mcap")], [quote(n) for n in (97, 98, 99)])
 
 
+def test_a_filter_keeps_the_first_samples_of_a_new_version(rig):
+    """Each writer matches the readers of the earlier versions at once, and writes before it has its own."""
+    recorder = rig.start("record", "-o", "a.mcap", "--filter", "x >= 5", "--count", 8)
+    for version in range(4):
+        added = {f"m{n}": n for n in range(version)}
+        members = "".join(f"long {name}; " for name in added)
+        (rig.dir / "v.idl").write_text(f"@appendable struct V {{ long x; {members}}};")
+        rig.publish("V", [{"x": x, **added} for x in (5, 4, 6)], "--idl", "v.idl", "--linger", 0.3)
+    recorder.wait()
+    equal(sorted((len(line["data"]), line["data"]["x"]) for line in rig.samples("a.mcap")),
+          [(members, x) for members in range(1, 5) for x in (5, 6)])
+
+
 def test_a_sample_that_the_filter_cannot_read(rig):
     """The writer announces no type, and its samples end before the member that the filter needs."""
     (rig.dir / "short.idl").write_text("@final struct T { long a; };")

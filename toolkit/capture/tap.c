@@ -38,7 +38,8 @@ struct subscription {
 	struct publication publication; /* of the first writer */
 	bool has_hash; /* with a filter, each version of a type has its own reader */
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
-	bool has_unmarked; /* under the lock */
+	bool has_unmarked;          /* under the lock */
+	struct apus_filter *filter; /* the reader's, or NULL; under the lock */
 	/* The rest belongs to the polling thread. */
 	bool has_marked, has_held;
 	struct apus_raw_reader *reader;
@@ -422,6 +423,15 @@ static bool take_original(struct subscription *sub, struct source *s,
 	return true;
 }
 
+/* The reader of another version may be the only one that gets a writer's first changes. */
+static bool passes_own_filter(const struct subscription *sub, const struct source *s,
+			      const struct apus_raw_sample *sample)
+{
+	return !s->home->filter || filters_alike(sub->tap, sub, s) || !sample->payload ||
+	       sample->key_only ||
+	       apus_filter_match(s->home->filter, sample->payload, sample->payload_bytes) != 0;
+}
+
 static void on_sample(void *user, const struct apus_raw_sample *sample)
 {
 	struct subscription *sub = user;
@@ -444,7 +454,7 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 		s->heeds_home_only = true;
 	if (s && s->heeds_home_only && !is_ordered(t, &sub->publication.qos))
 		s = NULL;
-	if (s && (sub == s->former_home || filters_alike(t, sub, s)) &&
+	if (s && (sub == s->former_home || passes_own_filter(sub, s, sample)) &&
 	    !((s->is_of_store || apus_guid_is_stream(&s->origin)) &&
 	      take_original(sub, s, sample))) {
 		const bool was_holding = s->sequencer.held != NULL;
@@ -584,6 +594,11 @@ static void subscribe(struct tap *t, const struct source *s)
 		o.filter_expression = t->options->filter;
 		o.filter_parameters = t->options->parameters->items;
 		o.filter_parameter_count = t->options->parameters->count;
+		tap_lock(t);
+		/* A failure recurs with the reader, which reports it. */
+		(void)apus_filter_open(o.type, o.filter_expression, o.filter_parameters,
+				       o.filter_parameter_count, &sub->filter, NULL);
+		tap_unlock(t);
 	}
 	/* One reader serves the publishers of all definitions, and each source keeps its own hash. */
 	qos.consistency.ignore_member_names = *s->ros_hash != '\0';
@@ -902,6 +917,7 @@ void tap_destroy(struct tap *t)
 	for (struct subscription *sub = t->subscriptions, *next; sub; sub = next) {
 		next = sub->next;
 		publication_fini(&sub->publication);
+		apus_filter_close(sub->filter);
 		free(sub);
 	}
 	if (t->ordered)

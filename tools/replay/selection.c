@@ -34,7 +34,7 @@ static int check_filter(const struct selection *s, const struct track *t)
 	if (apus_filter_check(t->type, s->filter, s->parameters.items, s->parameters.count,
 			      &error) == 0)
 		return EXIT_DONE;
-	complain("the filter does not fit topic %s; --topic chooses the topics", shown(t->name));
+	complain("the filter does not fit a type of topic %s", shown(t->name));
 	return endpoint_complain_filter(s->filter, &error);
 }
 
