@@ -4,7 +4,8 @@
  *
  * Each destination on the network owns a subflow. While the routes are derived, the subflows wait in the
  * writer's `paused`. A new destination takes over the subflow that one of its readers had on the same
- * path. Readers that come to share it go on from the furthest reliable cursor, and request the rest.
+ * path. Readers that come to share it go on from the furthest reliable cursor, and request the rest,
+ * unless a best-effort reader is behind that.
  * So a reader moves between a group and a subflow of its own by new routes alone, and keeps its cursor.
  */
 #include "dataplane/writer/send/sender.h"
@@ -317,7 +318,7 @@ static void join(struct apus_dp_writer *w, struct apus_dp_destination *d,
 static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	struct apus_dp_path *path = apus_dp_path_to(w->worker->paths, &d->addr);
-	struct apus_dp_position furthest[2] = {{0}}, next; /* by reliability */
+	struct apus_dp_position reliable = {0}, best_effort = {w->seq.sent + 1, 0};
 
 	d->subflow.writer = w;
 	d->subflow.began = ++w->flow.stamp;
@@ -329,12 +330,18 @@ static void take_over(struct apus_dp_writer *w, struct apus_dp_destination *d)
 			d->subflow = *old;
 			old->path = NULL;
 		}
-		if (old && apus_dp_position_before(furthest[apus_dp_is_reliable(s)], old->next))
-			furthest[apus_dp_is_reliable(s)] = old->next;
+		if (old && apus_dp_is_reliable(s) && apus_dp_position_before(reliable, old->next))
+			reliable = old->next;
+		if (old && !apus_dp_is_reliable(s) &&
+		    apus_dp_position_before(old->next, best_effort))
+			best_effort = old->next;
 	}
-	/* A best-effort reader may be a whole history ahead (group/viewer-ahead in paths.txt). */
-	next = furthest[furthest[true].seq != 0];
-	d->subflow.next = next.seq ? next : (struct apus_dp_position){w->seq.sent + 1, 0};
+	/* A best-effort reader cannot request what the subflow skips (group/best-effort-backlog). It may also be a whole
+	 * history ahead (group/viewer-ahead in paths.txt). */
+	d->subflow.next =
+		reliable.seq && (!d->best_effort || apus_dp_position_before(reliable, best_effort))
+			? reliable
+			: best_effort;
 	enter_path(w, d, path);
 }
 
