@@ -509,16 +509,22 @@ static void name_fitting(const char *pattern, char name_out[NAME_BYTES])
 	name_out[at] = '\0';
 }
 
-static bool filter_applies(const struct tap *t, const struct source *s)
+/* Gives the source's own subscription its filter. Returns false if it gets none. */
+static bool open_filter(struct tap *t, const struct source *s)
 {
 	const struct tap_options *o = t->options;
+	struct apus_filter *filter;
 	struct apus_filter_error error = {.reason = "its type is not known; pass --idl FILE"};
 
 	if (!o->filter)
 		return false;
-	if (s->type && apus_filter_check(s->type, o->filter, o->parameters->items,
-					 o->parameters->count, &error) == 0)
+	if (s->type && apus_filter_open(s->type, o->filter, o->parameters->items,
+					o->parameters->count, &filter, &error) == 0) {
+		tap_lock(t);
+		s->home->filter = filter;
+		tap_unlock(t);
 		return true;
+	}
 	complain("warning: topic %s is not filtered: %s", shown(s->publication.topic),
 		 error.reason);
 	return false;
@@ -589,16 +595,11 @@ static void subscribe(struct tap *t, const struct source *s)
 		qos.ordered_access = true;
 		o.subscriber = t->ordered;
 	}
-	if (filter_applies(t, s)) {
+	if (open_filter(t, s)) {
 		o.type = s->type;
 		o.filter_expression = t->options->filter;
 		o.filter_parameters = t->options->parameters->items;
 		o.filter_parameter_count = t->options->parameters->count;
-		tap_lock(t);
-		/* A failure recurs with the reader, which reports it. */
-		(void)apus_filter_open(o.type, o.filter_expression, o.filter_parameters,
-				       o.filter_parameter_count, &sub->filter, NULL);
-		tap_unlock(t);
 	}
 	/* One reader serves the publishers of all definitions, and each source keeps its own hash. */
 	qos.consistency.ignore_member_names = *s->ros_hash != '\0';
