@@ -207,8 +207,8 @@ void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes);
 /** Warns once if a sample's header shows that its writer's type has another extensibility. */
 void apus_dp_reader_check_header(struct apus_dp_reader_state *s, const uint8_t *payload,
 				 size_t payload_bytes);
-/** Reports a sample that does not fit the type in its writer's dialect. */
-void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s);
+/** Reports the loss of a change that the key, the filter or a conversion cannot read. */
+void apus_dp_reader_malformed(struct apus_dp_reader_state *s);
 /** Reports that the system refuses to map the memory in which a sample lies. */
 void apus_dp_reader_warn_unmapped(struct apus_dp_reader *r);
 /** Records and reports that a limit has been reached. is_dropped: a sample was lost by it. */

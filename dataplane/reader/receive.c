@@ -37,6 +37,8 @@ static enum apus_dp_admit_result bad_key(struct apus_dp_reader_state *s,
 {
 	if (a->has_data)
 		apus_dp_reader_check_header(s, a->payload, a->payload_bytes);
+	if (a->has_data || a->change)
+		apus_dp_reader_malformed(s);
 	apus_counter_add(&s->reader->counters.bad_key, 1);
 	s->damaged = true;
 	return count(s->reader, APUS_DP_MALFORMED);
@@ -56,6 +58,8 @@ void apus_dp_reader_note_trouble(struct apus_dp_reader_state *s, apus_seq seq,
 		apus_dp_reader_note_limit(r, refusal, instance,
 					  result != APUS_DP_REFUSED || !s->reliable);
 	}
+	if (result == APUS_DP_MALFORMED)
+		apus_dp_reader_malformed(s);
 	if (refusal || result == APUS_DP_DISPLACED || result == APUS_DP_REJECTED_SET)
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 }
@@ -254,7 +258,7 @@ static enum apus_dp_admit_result convert(struct apus_dp_reader_state *s, struct 
 		return APUS_DP_MALFORMED;
 	}
 	if (bytes < 0) {
-		apus_dp_reader_note_untranslated(s);
+		apus_dp_reader_malformed(s);
 		return count(r, APUS_DP_MALFORMED);
 	}
 	a->payload = slot->payload;

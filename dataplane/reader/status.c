@@ -102,15 +102,22 @@ void apus_dp_reader_check_header(struct apus_dp_reader_state *s, const uint8_t *
 			  s->reader->topic, APUS_GUID_ARGS(s->guid), theirs);
 }
 
-void apus_dp_reader_note_untranslated(struct apus_dp_reader_state *s)
+void apus_dp_reader_malformed(struct apus_dp_reader_state *s)
 {
+	static const char fast_dds[] =
+		" as Fast DDS-Gen lays it out; give both sides the same IDL, without @bit_bound "
+		"on enums; for a wstring, check fast_dds.wchar_bytes";
+	struct apus_dp_reader *r = s->reader;
+	const bool is_fast_dds = s->sample_dialect != APUS_WIRE_STANDARD;
+
 	s->damaged = true;
-	if (warns(s->reader, APUS_DP_REFUSAL_KINDS))
-		apus_warn(
-			"reader \"%s\": dropped a sample of the Fast DDS writer " APUS_GUID_FORMAT
-			" that does not fit the type as Fast DDS-Gen lays it out; give both sides "
-			"the same IDL, without @bit_bound on enums; for a wstring, check fast_dds.wchar_bytes",
-			s->reader->topic, APUS_GUID_ARGS(s->guid));
+	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_MALFORMED, 1);
+	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+	if (warns(r, APUS_DP_REFUSAL_KINDS))
+		apus_warn("reader \"%s\": dropped a sample of the %swriter " APUS_GUID_FORMAT
+			  " that does not fit the type%s",
+			  r->topic, is_fast_dds ? "Fast DDS " : "", APUS_GUID_ARGS(s->guid),
+			  is_fast_dds ? fast_dds : "; give both sides the same IDL");
 }
 
 void apus_dp_reader_warn_unmapped(struct apus_dp_reader *r)

@@ -33,7 +33,7 @@ struct reader_losses losses_of_reader(struct apus_reader *reader, bool is_reliab
 	struct reader_losses l = {.is_reliable = is_reliable};
 	struct wanted table[] = {{"reader.too_large", &l.too_large},
 				 {"reader.refused.instances", &l.no_instance},
-				 {"reader.malformed", &l.malformed},
+				 {"reader.lost.malformed", &l.malformed},
 				 {"reader.replaced", &l.replaced},
 				 {"reader.refused.samples", &l.no_room},
 				 {"reader.refused.per_instance", &l.no_room},

@@ -8,7 +8,7 @@
 
 #include <apus/participant.h>
 
-/** The losses of a reader. The other counts but `malformed` are parts of `total`. */
+/** The losses of a reader. The other counts are parts of `total`. */
 struct reader_losses {
 	uint64_t total;
 	uint64_t too_large, no_instance; /**< refused for max_sample_bytes; for max_instances */

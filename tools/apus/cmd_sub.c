@@ -476,11 +476,12 @@ static int report_losses(struct subscriber *s)
 	const bool is_type_limit = !qos.max_sample_bytes && s->type->extensibility == APUS_FINAL &&
 				   apus_type_max_bytes(s->type, APUS_XCDR1) != 0;
 	const uint64_t too_long = is_type_limit ? losses.too_large : 0;
-	const uint64_t undecoded = s->printer.left_out + losses.malformed + too_long;
+	const uint64_t unfit = losses.malformed + too_long;
+	const uint64_t undecoded = s->printer.left_out + unfit;
 	const uint64_t refused = losses.too_large - too_long + losses.no_instance;
 
 	losses.too_large -= too_long;
-	losses.total -= too_long < losses.total ? too_long : losses.total;
+	losses.total -= unfit < losses.total ? unfit : losses.total;
 	losses.is_durable = qos.durability != APUS_VOLATILE;
 	apus_log_flush();
 	if (s->unprinted > 0)

@@ -440,6 +440,7 @@ static const struct named inbox_counters[] = {
 	COUNTER(apus_dp_inbox_counters, lost[APUS_DP_LOST_TOO_LARGE], "reader.lost.too_large"),
 	COUNTER(apus_dp_inbox_counters, lost[APUS_DP_LOST_NO_ROOM], "reader.lost.no_room"),
 	COUNTER(apus_dp_inbox_counters, lost[APUS_DP_LOST_WITH_SET], "reader.lost.with_set"),
+	COUNTER(apus_dp_inbox_counters, lost[APUS_DP_LOST_MALFORMED], "reader.lost.malformed"),
 	COUNTER(apus_dp_inbox_counters, pruned, "reader.pruned"),
 	COUNTER(apus_dp_inbox_counters, restored, "reader.restored"),
 };

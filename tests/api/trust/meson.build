@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Nothing fails silently: warnings, error sentences, limits and races.
-foreach name : ['delivery', 'departure', 'limits', 'never_block', 'races', 'transitions', 'warnings']
+foreach name : ['delivery', 'departure', 'limits', 'malformed', 'never_block', 'races', 'transitions', 'warnings']
   test('api-trust-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: name == 'races' ? ['unit', 'stress'] : 'unit', timeout: 120)
 endforeach
