@@ -3,11 +3,22 @@ project('apus', 'c', 'cpp',
   version: '0.8.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.1',
-  default_options: ['c_std=gnu11', 'cpp_std=gnu++17', 'warning_level=2', 'buildtype=release',
-                    'b_ndebug=false'])
+  default_options: ['c_std=gnu2x', 'warning_level=2', 'buildtype=release', 'b_ndebug=false'])
 
 cc = meson.get_compiler('c')
 cxx = meson.get_compiler('cpp')   # peers of the interop tests, and the benchmark shim
+foreach compiler : [cc, cxx]
+  if compiler.version().version_compare(compiler.get_id() == 'gcc' ? '<16' : '<22')
+    error('Apus needs GCC 16 or clang 22, and found @0@ @1@. Set CC and CXX, and use a new build directory.'.format(
+      compiler.get_id(), compiler.version()))
+  endif
+endforeach
+# Debian 12's Meson calls C23 gnu2x, and has no name for C++23.
+add_project_arguments('--std=gnu++23', language: 'cpp')
+# Keys are hashed and compared as bytes, and structs go into shared memory. Without this option,
+# GCC's {0} clears only the first member of a union.
+add_project_arguments(cc.get_supported_arguments('-fzero-init-padding-bits=unions'), language: 'c')
+add_project_arguments(cxx.get_supported_arguments('-fzero-init-padding-bits=unions'), language: 'cpp')
 root = include_directories('.', 'include')
 # Descriptors name their leading fields and leave the others zero.
 hidden = ['-fvisibility=hidden', '-D_GNU_SOURCE', '-Wno-missing-field-initializers']

@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-static _Thread_local struct {
+static thread_local struct {
 	int result; /* 0: no cause is recorded */
 	struct apus_message cause;
 	char text[APUS_MESSAGE_TEXT_BYTES];

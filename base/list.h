@@ -11,7 +11,7 @@
 /** Does nothing if the list lacks the item. O(length). */
 #define APUS_LIST_REMOVE(head, item, next)         \
 	do {                                       \
-		__typeof__(item) *link_ = &(head); \
+		typeof(item) *link_ = &(head);     \
 		while (*link_ && *link_ != (item)) \
 			link_ = &(*link_)->next;   \
 		if (*link_)                        \

@@ -13,7 +13,7 @@
 /* The longest sleep, however many threads flood. */
 #define SLICES_MAX 16
 
-static _Thread_local struct apus_lock_habit own_habit;
+static thread_local struct apus_lock_habit own_habit;
 
 /* Single measurements are noisy, so the majority decides. Only a clear pause ends a slice. */
 static bool floods(struct apus_lock_habit *h, int64_t now_ns)

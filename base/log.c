@@ -44,7 +44,7 @@ static _Atomic uint32_t rate_count = 10;
 static _Atomic int64_t rate_period_ns = 10 * APUS_NS_PER_SEC;
 
 static pthread_mutex_t delivery_lock = PTHREAD_MUTEX_INITIALIZER;
-static _Thread_local bool is_delivering;
+static thread_local bool is_delivering;
 static uint64_t head;
 static apus_log_fn *handler;
 static void *handler_user;

@@ -8,7 +8,6 @@
 #ifndef APUS_BASE_MACHINE_H
 #define APUS_BASE_MACHINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define APUS_MACHINE_TEXT_BYTES 128

@@ -4,7 +4,6 @@
 
 #include "base/shared/utf8.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -76,7 +75,7 @@ static bool put_string(struct apus_message *m, const char *text, int precision)
 	return put(m, text, strnlen(text, most)) && put(m, "", 1);
 }
 
-_Static_assert(sizeof(long) == sizeof(long long), "l, ll, z and p are all read as long long");
+static_assert(sizeof(long) == sizeof(long long), "l, ll, z and p are all read as long long");
 
 void apus_message_capture(struct apus_message *message, const char *format, va_list arguments)
 {

@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -152,7 +151,7 @@ bool apus_thread_has_real_time_rival(void)
 	const int core = sched_getcpu();
 	const int fd = open("/proc/self/task", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	const pid_t own = gettid();
-	_Alignas(struct dirent64) char entries[1024];
+	alignas(struct dirent64) char entries[1024];
 	bool has_rival = false;
 	ssize_t bytes;
 

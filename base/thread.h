@@ -15,7 +15,6 @@
 
 #include <pthread.h>
 #include <sched.h>
-#include <stdbool.h>
 
 #define APUS_ANY_CORE (-1)
 

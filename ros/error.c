@@ -8,7 +8,7 @@
 
 #include <apus/ros_types.h>
 
-static _Thread_local char cause[512];
+static thread_local char cause[512];
 
 int apus_ros_fail(int result, const char *format, ...)
 {

@@ -4,7 +4,6 @@
 #include "base/shared/encoding.h"
 
 #include <ctype.h>
-#include <stdalign.h>
 #include <stdio.h>
 #include <stdlib.h>
 

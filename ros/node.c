@@ -60,7 +60,7 @@ int apus_ros_graph_type(struct apus_ros_types *types, uint32_t gid_bytes,
 /* Publishes the list of nodes, or serialises it if there is a `payload_out`. */
 static int put_nodes(struct apus_ros_context *context, void *payload_out, size_t capacity_bytes)
 {
-	_Alignas(struct apus_sequence) uint8_t image[GID_BYTES_MAX + sizeof(struct apus_sequence)];
+	alignas(struct apus_sequence) uint8_t image[GID_BYTES_MAX + sizeof(struct apus_sequence)];
 	struct apus_guid guid = apus_participant_guid(context->participant);
 	struct apus_ros_node_info *infos = calloc(context->node_count + 1, sizeof(*infos));
 	struct apus_sequence nodes = {.data = infos};

@@ -22,7 +22,6 @@
 #ifndef APUS_SHM_AREA_H
 #define APUS_SHM_AREA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef APUS_SHM_KERNEL_H
 #define APUS_SHM_KERNEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /** Tries the system calls that shared memory needs. If the kernel is too old for one, or a seccomp

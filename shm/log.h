@@ -73,8 +73,8 @@ struct apus_shm_seat {
 	apus_shm_word spill_floor, spill_tail; /* ordinals */
 	apus_shm_word revoked;                 /* tickets.h */
 };
-_Static_assert(sizeof(struct apus_shm_log_memory) == 256 && sizeof(struct apus_shm_seat) == 160,
-	       "shared layout");
+static_assert(sizeof(struct apus_shm_log_memory) == 256 && sizeof(struct apus_shm_seat) == 160,
+	      "shared layout");
 
 /** Where the memory of one reader is mapped. It is zero at first. */
 struct apus_shm_seating {

@@ -4,7 +4,6 @@
 #define APUS_BASE_SHARED_ENCODING_H
 
 #include <iconv.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/types.h>

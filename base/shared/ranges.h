@@ -12,7 +12,6 @@
 #ifndef APUS_BASE_RANGES_H
 #define APUS_BASE_RANGES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

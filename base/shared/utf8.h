@@ -3,7 +3,6 @@
 #ifndef APUS_BASE_SHARED_UTF8_H
 #define APUS_BASE_SHARED_UTF8_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #include "base/shared/xml.h"
 
 #include <expat.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

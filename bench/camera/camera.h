@@ -3,7 +3,6 @@
 #ifndef BENCH_CAMERA_H
 #define BENCH_CAMERA_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 void camera_join(void);

@@ -184,7 +184,7 @@ void carrier_write(const struct desk_event *event)
 	must(apus_write(writers[event->topic], &sample));
 }
 
-static _Alignas(64) uint8_t values[DESK_TAKE_MAX * DESK_SAMPLE_BYTES];
+static alignas(64) uint8_t values[DESK_TAKE_MAX * DESK_SAMPLE_BYTES];
 
 static void take_loans(struct apus_reader *reader)
 {

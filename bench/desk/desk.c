@@ -46,13 +46,13 @@ static size_t plan_count;
 /* All atomic accesses to these words are seq_cst, and pair with those of the other process. */
 static struct {
 	struct meeting meeting;
-	_Alignas(128) _Atomic int64_t start_ns;
+	alignas(128) _Atomic int64_t start_ns;
 	_Atomic uint32_t open_count, matched_count;
 	_Atomic uint64_t last_number; /* 0: the feed goes on */
 	_Atomic bool has_read_all;
-	_Alignas(128) _Atomic uint64_t read_number;
+	alignas(128) _Atomic uint64_t read_number;
 	uint64_t flood_count;
-	_Alignas(128) struct histogram delays;
+	alignas(128) struct histogram delays;
 } * shared;
 
 static int64_t start_ns, counted_from_ns;

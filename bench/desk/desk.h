@@ -72,7 +72,7 @@ void flat_deliver(const void *message, size_t bytes);
 /** A datagram has records, each a word with the length of its message, and then that message. */
 struct flat_datagram {
 	size_t length;
-	_Alignas(8) uint8_t bytes[1472];
+	alignas(8) uint8_t bytes[1472];
 };
 /** Adds the record of an event. If that does not fit, carrier_poll() first sends the datagram and empties it. */
 void flat_gather(struct flat_datagram *datagram, const struct desk_event *event);

@@ -7,10 +7,10 @@
 
 #define LEVEL_BYTES 16
 #define TABLE_BITS  14
-_Static_assert(1 << TABLE_BITS >= 2 * DESK_SYMBOLS, "linear probing needs free places");
+static_assert(1 << TABLE_BITS >= 2 * DESK_SYMBOLS, "linear probing needs free places");
 
 struct message {
-	_Alignas(64) struct desk_head head;
+	alignas(64) struct desk_head head;
 	char symbol[DESK_SYMBOL_BYTES];
 	uint64_t level_count;
 	uint8_t rest[DESK_SAMPLE_BYTES - 48];

@@ -17,8 +17,8 @@
 #define SOCKET_WINDOW 1024
 
 static struct ring {
-	_Alignas(128) _Atomic uint64_t consumed;
-	_Alignas(128) uint8_t records[RING_BYTES + RECORD_MAX];
+	alignas(128) _Atomic uint64_t consumed;
+	alignas(128) uint8_t records[RING_BYTES + RECORD_MAX];
 } * rings;
 
 static uint64_t positions[DESK_TOPICS_MAX], limits[DESK_TOPICS_MAX];

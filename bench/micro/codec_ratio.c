@@ -28,7 +28,7 @@ struct cursor {
 	enum apus_extensibility form; /* FINAL in XCDR1, the others in XCDR2 */
 };
 
-static _Alignas(64) uint8_t payloads[BOOKS][ROOM], written[ROOM];
+static alignas(64) uint8_t payloads[BOOKS][ROOM], written[ROOM];
 static struct as_final_Level levels[2 * LEVELS], arena[2 * LEVELS];
 static struct as_final_Book books[BOOKS], decoded;
 static int payload_bytes[BOOKS];

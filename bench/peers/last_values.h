@@ -14,7 +14,7 @@
 
 #define LAST_VALUES_BITS 14
 #define LAST_VALUES      (1u << LAST_VALUES_BITS)
-_Static_assert(LAST_VALUES >= 2 * MARKET_SYMBOLS, "linear probing needs free slots");
+static_assert(LAST_VALUES >= 2 * MARKET_SYMBOLS, "linear probing needs free slots");
 
 /** An empty table with a cache line for each quote, or NULL for a topic without keys. */
 static inline struct market_quote *last_values_create(const struct peer_options *o)

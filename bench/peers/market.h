@@ -7,7 +7,6 @@
 #ifndef APUS_BENCH_PEERS_MARKET_H
 #define APUS_BENCH_PEERS_MARKET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -23,7 +23,7 @@ static int measured_ms = 200, warm_up_ms = 20, cores[2] = {0, 1};
 /* All accesses to these words are seq_cst, and pair with those of the other process. */
 static struct {
 	struct meeting meeting;
-	_Alignas(128) _Atomic bool is_listening, is_done;
+	alignas(128) _Atomic bool is_listening, is_done;
 	_Atomic uint32_t connected_count;
 } * shared;
 

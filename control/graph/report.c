@@ -18,7 +18,7 @@
 
 /* Bits of apus_ctl_own.warned. The bits below APUS_POLICY_COUNT stand for the QoS policies. */
 enum { WARNED_TYPE = APUS_POLICY_COUNT, WARNED_TYPE_NAME, WARNED_LIMIT };
-_Static_assert(WARNED_LIMIT < 32, "a bit for each cause");
+static_assert(WARNED_LIMIT < 32, "a bit for each cause");
 
 #define VALUE_BYTES 64
 

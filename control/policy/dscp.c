@@ -2,7 +2,6 @@
 /* See dscp.h. */
 #include "control/policy/dscp.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 #ifndef APUS_CONTROL_POLICY_PATH_SIZE_H
 #define APUS_CONTROL_POLICY_PATH_SIZE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /** All sizes are multiples of 4. */

@@ -26,7 +26,7 @@ struct job {
 #include <intel-ipsec-mb.h>
 
 struct schedule {
-	_Alignas(64) struct gcm_key_data data;
+	alignas(64) struct gcm_key_data data;
 };
 
 static IMB_MGR *manager; /* only its function pointers are used */
@@ -59,7 +59,7 @@ static inline void run(struct schedule *s, const struct job *j)
 #include <nettle/nettle-meta.h>
 
 struct schedule {
-	_Alignas(64) union {
+	alignas(64) union {
 		struct gcm_aes128_ctx aes128;
 		struct gcm_aes256_ctx aes256;
 	} data;
@@ -117,8 +117,7 @@ bool cipher_init(void)
 struct key *key_create(const struct material *material, bool is_specific, uint32_t lane_count)
 {
 	struct key *key = malloc(sizeof(*key));
-	struct session *lanes =
-		aligned_alloc(_Alignof(struct session), lane_count * sizeof(*lanes));
+	struct session *lanes = aligned_alloc(alignof(struct session), lane_count * sizeof(*lanes));
 	uint32_t first_session;
 
 	if (!key || !lanes || RAND_bytes((uint8_t *)&first_session, sizeof(first_session)) != 1) {

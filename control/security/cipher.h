@@ -4,7 +4,6 @@
 #ifndef APUS_CONTROL_SECURITY_CIPHER_H
 #define APUS_CONTROL_SECURITY_CIPHER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

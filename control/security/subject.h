@@ -3,8 +3,6 @@
 #ifndef APUS_CONTROL_SECURITY_SUBJECT_H
 #define APUS_CONTROL_SECURITY_SUBJECT_H
 
-#include <stdbool.h>
-
 /** True if two names have the same attributes. Each may follow RFC 4514, RFC 1779 or OpenSSL's
  *  /A=b/C=d. Only attributes of one type must keep their order, forwards or backwards. */
 bool subject_equal(const char *a, const char *b);

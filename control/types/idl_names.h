@@ -9,7 +9,6 @@
 #ifndef APUS_CONTROL_TYPES_IDL_NAMES_H
 #define APUS_CONTROL_TYPES_IDL_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

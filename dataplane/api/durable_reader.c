@@ -7,8 +7,8 @@
 
 #define PAGE_ORIGINS (APUS_DP_RECEIVED_PAGE / APUS_DP_ORIGIN_RANGES)
 
-_Static_assert(APUS_DP_RESUME_WRITERS_MAX <= PAGE_ORIGINS * APUS_DP_RECEIVED_PAGES,
-	       "the pages cover a table");
+static_assert(APUS_DP_RESUME_WRITERS_MAX <= PAGE_ORIGINS * APUS_DP_RECEIVED_PAGES,
+	      "the pages cover a table");
 
 /* ---- positions ---- */
 

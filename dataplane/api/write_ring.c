@@ -28,7 +28,7 @@ struct record {
 	bool key_only, has_marks, has_clock_time;
 };
 
-_Static_assert(sizeof(struct apus_dp_marks) % 8 == 0, "a payload is aligned to 8 bytes");
+static_assert(sizeof(struct apus_dp_marks) % 8 == 0, "a payload is aligned to 8 bytes");
 
 static uint32_t header_bytes(bool has_marks)
 {

@@ -18,7 +18,7 @@
 #define POLLS_BEFORE_NAP 64
 #define PAUSES_A_POLL    16
 
-static _Thread_local int64_t blocking_limit_ns = APUS_INFINITE_NS;
+static thread_local int64_t blocking_limit_ns = APUS_INFINITE_NS;
 
 int64_t apus_limit_blocking(int64_t limit_ns)
 {

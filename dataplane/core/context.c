@@ -10,7 +10,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-_Thread_local bool apus_dp_worker_thread;
+thread_local bool apus_dp_worker_thread;
 
 int apus_dp_worker_reserve_scratch(struct apus_dp_worker *worker, size_t bytes)
 {

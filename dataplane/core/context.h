@@ -189,7 +189,7 @@ struct apus_dp_worker {
 
 	struct apus_dp_wheel wheel;
 	/* Of application threads that publish and take; under the turn. */
-	_Alignas(APUS_LINE_BYTES) struct apus_quick_clock clock;
+	alignas(APUS_LINE_BYTES) struct apus_quick_clock clock;
 	struct apus_dp_pack pack;
 	struct apus_dp_paths *paths; /* flow/path.h */
 	struct apus_dp_out out;
@@ -317,7 +317,7 @@ apus_dp_writer_bucket(const struct apus_dp_worker *worker, const struct apus_gui
  *  Returns 0 or APUS_ENOMEM (it stays as it was). */
 int apus_dp_worker_reserve_scratch(struct apus_dp_worker *worker, size_t bytes);
 /** True on a spawned worker's thread: a callback there must not wait for that thread. */
-extern _Thread_local bool apus_dp_worker_thread;
+extern thread_local bool apus_dp_worker_thread;
 
 /** Makes the threads in apus_dp_wait() test their conditions again, once the lock is released. */
 static inline void apus_dp_worker_notify(struct apus_dp_worker *worker)

@@ -96,7 +96,7 @@ static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
 static bool could_starve(const struct apus_dp_worker *sender, struct apus_mono now)
 {
 	/* Each thread keeps its own answer, so threads that take turns make no system calls. */
-	static _Thread_local struct {
+	static thread_local struct {
 		const struct apus_dp_worker *sender;
 		struct apus_mono asked, used;
 		bool has_rival, is_starved;

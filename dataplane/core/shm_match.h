@@ -78,7 +78,7 @@ struct apus_dp_shm_page {
 	uint8_t pad[96];
 	apus_shm_word pins[];
 };
-_Static_assert(sizeof(struct apus_dp_shm_page) == 384, "shared layout");
+static_assert(sizeof(struct apus_dp_shm_page) == 384, "shared layout");
 
 /** What a writer tells a reader about their memory. */
 struct apus_dp_shm_terms {

@@ -11,7 +11,6 @@
 #ifndef APUS_DATAPLANE_CORE_SPIN_H
 #define APUS_DATAPLANE_CORE_SPIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /** A wait is short if it ends within so many spins. It may include its own wake-up, and that of its peer. */

@@ -11,7 +11,7 @@
 struct apus_dp_spool_chunk {
 	struct apus_dp_spool_chunk *next;
 	uint32_t used_bytes, datagram_count;
-	_Alignas(struct apus_dp_spooled) uint8_t bytes[CHUNK_BYTES - 16];
+	alignas(struct apus_dp_spooled) uint8_t bytes[CHUNK_BYTES - 16];
 };
 
 bool apus_dp_spool_grow(struct apus_dp_spool *spool, size_t max_bytes)

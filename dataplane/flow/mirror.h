@@ -66,7 +66,7 @@ struct apus_dp_merger {
 		struct apus_mono moved;
 		struct apus_dp_held_copy *first, *last;
 	} flows[APUS_DP_FLOW_SETS][APUS_DP_FLOW_WAYS];
-	_Alignas(8) uint8_t ring[APUS_DP_MERGE_BYTES + 2 * 65536];
+	alignas(8) uint8_t ring[APUS_DP_MERGE_BYTES + 2 * 65536];
 };
 
 int apus_dp_twin_compare(const void *a, const void *b);

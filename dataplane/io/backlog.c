@@ -29,7 +29,7 @@ struct record {
 struct chunk {
 	struct chunk *next;
 	uint32_t read, written; /* offsets in `bytes` */
-	_Alignas(struct record) uint8_t bytes[CHUNK_BYTES - 16];
+	alignas(struct record) uint8_t bytes[CHUNK_BYTES - 16];
 };
 
 struct destination {

@@ -29,7 +29,7 @@ struct __attribute__((may_alias)) apus_dp_key_line {
 	APUS_DP_KEY_FIELDS;
 	uint8_t rest[38];
 };
-_Static_assert(sizeof(struct apus_dp_key_line) == APUS_LINE_BYTES, "one cache line");
+static_assert(sizeof(struct apus_dp_key_line) == APUS_LINE_BYTES, "one cache line");
 
 /** All zero is a table without room. The owner sets `seed` and `budget` first. */
 struct apus_dp_keytable {

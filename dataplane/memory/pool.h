@@ -42,7 +42,7 @@ struct apus_dp_buffer {
 	uint32_t size_class;
 	uint8_t payload[];
 };
-_Static_assert(offsetof(struct apus_dp_buffer, payload) == APUS_DP_SLOT_PAYLOAD, "shared layout");
+static_assert(offsetof(struct apus_dp_buffer, payload) == APUS_DP_SLOT_PAYLOAD, "shared layout");
 
 struct apus_dp_pool_chunk;
 

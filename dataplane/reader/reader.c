@@ -35,7 +35,7 @@ static bool passes(void *context, const struct apus_dp_sample *entry)
 	       inbox->filter(inbox->filter_context, slot->payload, slot->bytes) == APUS_DP_PASS;
 }
 
-_Static_assert(APUS_DP_HASH_FORMS == APUS_WIRE_DIALECTS, "a form of key hash is a dialect");
+static_assert(APUS_DP_HASH_FORMS == APUS_WIRE_DIALECTS, "a form of key hash is a dialect");
 
 static void hash_key(const void *key_plan, int dialect, const uint8_t *key, size_t key_bytes,
 		     uint8_t hash_out[16])

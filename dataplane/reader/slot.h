@@ -32,7 +32,7 @@ struct apus_dp_slot {
 	struct apus_dp_shm_in *source; /* NULL: the payload was copied into a second buffer */
 	struct apus_dp_slot *next, **link;
 };
-_Static_assert(sizeof(struct apus_dp_slot) <= offsetof(struct apus_dp_buffer, line), "fits");
+static_assert(sizeof(struct apus_dp_slot) <= offsetof(struct apus_dp_buffer, line), "fits");
 
 static inline struct apus_dp_slot *apus_dp_slot_of(uintptr_t slot_ref)
 {

@@ -49,7 +49,7 @@ struct apus_dp_instance {
 	uint32_t epoch : 8;     /* the events that it has had; sweep.c */
 	uint32_t selected : 24; /* its entries in the present access; walk.h */
 };
-_Static_assert(sizeof(struct apus_dp_instance) == APUS_LINE_BYTES, "a line of the key table");
+static_assert(sizeof(struct apus_dp_instance) == APUS_LINE_BYTES, "a line of the key table");
 
 struct apus_dp_links {
 	uint32_t prev, next;

@@ -69,7 +69,7 @@ struct apus_dp_entry {
 	bool detached : 1;
 	bool passed_many : 1;
 } __attribute__((aligned(APUS_LINE_BYTES)));
-_Static_assert(sizeof(struct apus_dp_entry) == APUS_LINE_BYTES, "one cache line");
+static_assert(sizeof(struct apus_dp_entry) == APUS_LINE_BYTES, "one cache line");
 
 /** Begins a new change in a slot. It has no filter results, inline QoS or lifespan. */
 static APUS_ALWAYS_INLINE void apus_dp_entry_reset(struct apus_dp_entry *e, uint8_t kind,
@@ -95,7 +95,7 @@ struct apus_dp_cache_instance {
 		struct apus_mono moved; /* writer/replies.h: the share's last progress; 0: unused */
 	};
 };
-_Static_assert(sizeof(struct apus_dp_cache_instance) == APUS_LINE_BYTES, "a line of the key table");
+static_assert(sizeof(struct apus_dp_cache_instance) == APUS_LINE_BYTES, "a line of the key table");
 
 /** Must not move after init. */
 struct apus_dp_cache {

@@ -11,7 +11,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-_Static_assert(sizeof(struct apus_dp_writer_state) % APUS_CACHE_LINE == 0, "an array of lines");
+static_assert(sizeof(struct apus_dp_writer_state) % APUS_CACHE_LINE == 0, "an array of lines");
 
 int apus_dp_writer_reserve_matches(struct apus_dp_writer *w, uint32_t capacity,
 				   struct apus_shm_arena *arena, struct apus_budget *budget)

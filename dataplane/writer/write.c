@@ -16,8 +16,8 @@
 
 #define ASK_EVERY 32
 
-_Static_assert(sizeof(struct apus_dp_marks) <= sizeof(((struct apus_dp_buffer *)0)->user),
-	       "inline QoS fits at the start of a buffer");
+static_assert(sizeof(struct apus_dp_marks) <= sizeof(((struct apus_dp_buffer *)0)->user),
+	      "inline QoS fits at the start of a buffer");
 
 /* --- making room ----------------------------------------------------------------------------- */
 

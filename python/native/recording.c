@@ -18,7 +18,7 @@ struct source {
 /* ---- complaints ---- */
 
 /* That of the source on which this thread works. */
-static _Thread_local FILE *current_log;
+static thread_local FILE *current_log;
 
 static void note_complaint(const char *format, va_list arguments)
 {

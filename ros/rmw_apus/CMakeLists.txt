@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The rmw plug-in, for colcon (docs/guides/ros.md). tests/ros/rmw builds core/ without ROS.
+# It keeps to the CMake policies and the C++ standard that the packages of ROS 2 are written for.
 cmake_minimum_required(VERSION 3.16)
 project(rmw_apus C CXX)
 

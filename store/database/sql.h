@@ -272,7 +272,7 @@ bool places_need(struct database *d, const struct topic_version *version, struct
 /** A condition on the tables `samples` and `instances`. */
 #define IS_TOMBSTONE " kind & 64"
 #define IS_HASHED    " kind & 256"
-_Static_assert(ROW_TOMBSTONE == 64, "IS_REMNANT names it");
+static_assert(ROW_TOMBSTONE == 64, "IS_REMNANT names it");
 /** In `expires`: a *lasting* dispose, which gets its time only when many later ones have come. */
 #define LASTING_NS (INT64_MAX - 1)
 /** The tables `samples` and `instances` start with these. */

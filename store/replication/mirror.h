@@ -56,7 +56,7 @@ enum mirror_tag {
 	MIRROR_TOMBSTONE = 16, /**< added to MIRROR_ROW */
 };
 
-_Static_assert((int)MIRROR_DOUBT < APUS_FEED_REMOVED, "a summary uses that tag");
+static_assert((int)MIRROR_DOUBT < APUS_FEED_REMOVED, "a summary uses that tag");
 
 /** Notes that another store has appeared or left. Under the lock. */
 void mirror_on_store(struct store *store, const struct apus_graph_event *event);

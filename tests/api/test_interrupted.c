@@ -12,8 +12,8 @@
 #define PAUSE_NS (20 * MSEC)
 
 /* So many of this thread's next readings of the wall clock come after an interruption. */
-static _Thread_local int late_readings;
-static _Thread_local int64_t skipped_s;
+static thread_local int late_readings;
+static thread_local int64_t skipped_s;
 
 int __real_clock_gettime(clockid_t clock, struct timespec *ts);
 int __wrap_clock_gettime(clockid_t clock, struct timespec *ts);

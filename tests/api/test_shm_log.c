@@ -273,12 +273,12 @@ static void test_pool_gives_pages_back(void **state)
 	static const struct apus_type octets = {.kind = APUS_KIND_SEQUENCE,
 						.element = &apus_type_uint8,
 						.size_bytes = sizeof(struct apus_sequence),
-						.align_bytes = _Alignof(struct apus_sequence)};
+						.align_bytes = alignof(struct apus_sequence)};
 	static const struct apus_member member = {.name = "cells", .type = &octets};
 	static const struct apus_type type = {.name = "Map",
 					      .kind = APUS_KIND_STRUCT,
 					      .size_bytes = sizeof(struct apus_sequence),
-					      .align_bytes = _Alignof(struct apus_sequence),
+					      .align_bytes = alignof(struct apus_sequence),
 					      .members = &member,
 					      .member_count = 1};
 	static uint8_t cells[4000000];

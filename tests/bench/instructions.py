@@ -36,7 +36,7 @@ def verdict(count, stored):
 def main():
     build, renews = Path(sys.argv[1]), sys.argv[2:] == ["--renew"]
     program = str(build / "bench/instructions")
-    compiler = subprocess.check_output(["gcc", "-dumpversion"], text=True).strip()
+    compiler = subprocess.check_output(["gcc", "-dumpversion"], text=True).strip().split(".")[0]
     toolchain = f"gcc {compiler}, {platform.machine()}"
     names = workloads(program)
     baselines = json.loads(BASELINE.read_text())

@@ -34,7 +34,7 @@
 #define OP(kind, word, value, expected, order)                                         \
 	explore_op(__func__, EXPLORE_##kind, (const void *)(word), (uintptr_t)(value), \
 		   (uintptr_t)(expected), ORDER(order))
-#define VALUE_OF(word) __typeof__((void)0, *(word))
+#define VALUE_OF(word) typeof((void)0, *(word))
 
 #undef atomic_load_explicit
 #undef atomic_load
@@ -120,7 +120,7 @@ static int model_set(void *value)
 	return 0;
 }
 
-_Thread_local struct apus_lock_thread apus_lock_thread;
+thread_local struct apus_lock_thread apus_lock_thread;
 
 #include "base/biased_lock.c" /* NOLINT(bugprone-suspicious-include) */
 

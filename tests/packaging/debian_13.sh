@@ -3,7 +3,8 @@
 #
 # Goal: a new user of Debian 13 can run the README's commands and build the packages.
 # Method: runs a command in a copy of this checkout, in a minimal Debian 13 root. The first call
-# makes the root. Needs root, and 6 GB.
+# makes the root. It borrows this host's GCC, CMake and Node.js from /usr/local and /opt, because
+# Debian's are too old. Needs root, and 6 GB.
 #
 # Usage: debian_13.sh ROOT COMMAND...
 set -euo pipefail
@@ -20,6 +21,7 @@ if [ ! -e "$root/apus" ]; then
 	git clone --quiet --no-hardlinks . "$root/apus"
 fi
 cp /etc/hosts /etc/resolv.conf "$root/etc/"
+dirname "$(readlink -f "$(g++ -print-file-name=libstdc++.so.6)")" >"$root/etc/ld.so.conf.d/0-gcc.conf"
 # Git rewrites only the files that differ, so a later call rebuilds exactly what has changed.
 in_copy=(env "GIT_INDEX_FILE=$root/apus/.git/next-index" git "--git-dir=$root/apus/.git" --work-tree=.)
 "${in_copy[@]}" read-tree --empty
@@ -36,8 +38,12 @@ exec "${private[@]}" bash -ec '
 	mount --bind "$0" "$0"
 	cd "$0"
 	for folder in proc sys dev; do mount --rbind /$folder $folder; done
+	for folder in usr/local opt; do
+		mount --bind --read-only /$folder $folder
+	done
 	mount -t tmpfs tmpfs run
 	pivot_root . mnt
 	umount --lazy /mnt
+	ldconfig
 	cd /apus
 	exec env -i HOME=/root LANG=C.UTF-8 PATH=/usr/local/bin:/usr/sbin:/usr/bin "$@"' "$root" "$@"

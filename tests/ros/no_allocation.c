@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Linked into the control loop: reports each allocation of a thread that has slept in the loop. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -13,8 +12,8 @@ void *libc_malloc(size_t bytes) __asm__("__libc_malloc");
 void *libc_calloc(size_t count, size_t bytes) __asm__("__libc_calloc");
 void *libc_realloc(void *memory, size_t bytes) __asm__("__libc_realloc");
 
-static _Thread_local unsigned allocations;
-static _Thread_local bool is_looping;
+static thread_local unsigned allocations;
+static thread_local bool is_looping;
 
 APUS_API void *malloc(size_t bytes)
 {

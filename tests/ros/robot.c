@@ -16,8 +16,8 @@
 #define FRAME_BYTES      ((size_t)1920 * 1080 * 3)
 #define CHECK(condition) check(condition, #condition, __LINE__)
 
-_Static_assert(demo_msg_Everything_LEAST < -INT64_MAX, "the least int64");
-_Static_assert(demo_msg_Everything_MOST > UINT64_MAX - 1, "the largest uint64");
+static_assert(demo_msg_Everything_LEAST < -INT64_MAX, "the least int64");
+static_assert(demo_msg_Everything_MOST > UINT64_MAX - 1, "the largest uint64");
 
 static const struct apus_ros_service_options adding = {
 	.name = "/add_two_ints",

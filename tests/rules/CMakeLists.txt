@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A project that finds an installed Apus with CMake; built by install.sh.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(consumer C CXX)
 find_package(apus 0.1 REQUIRED)
 add_executable(consumer consumer.c)

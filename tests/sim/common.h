@@ -3,7 +3,6 @@
 #ifndef APUS_TESTS_SIM_COMMON_H
 #define APUS_TESTS_SIM_COMMON_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/param.h>

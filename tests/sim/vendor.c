@@ -80,7 +80,7 @@ __wrap_apus_wire_participant_decode(const uint8_t *payload, size_t payload_bytes
 	return verdict;
 }
 
-__typeof__(apus_wire_participant_encode) __real_apus_wire_participant_encode,
+typeof(apus_wire_participant_encode) __real_apus_wire_participant_encode,
 	__wrap_apus_wire_participant_encode;
 
 /* A node announces no process, or the name of the simulator's file would change the timing of every run. */

@@ -23,7 +23,7 @@ static struct store store = {.catalog = &catalog};
 static bool withholds;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp): the linker's names. */
-__typeof__(apus_type_fetch) __real_apus_type_fetch, __wrap_apus_type_fetch;
+typeof(apus_type_fetch) __real_apus_type_fetch, __wrap_apus_type_fetch;
 
 int __wrap_apus_type_fetch(struct apus_participant *p, const struct apus_guid *writer,
 			   int64_t timeout_ns, const struct apus_type **type_out)

@@ -3,7 +3,6 @@
 #ifndef APUS_TOOLKIT_BAG_DOCUMENT_H
 #define APUS_TOOLKIT_BAG_DOCUMENT_H
 
-#include <stdbool.h>
 #include <yaml.h>
 
 #define DOCUMENT_BYTES_MAX     ((size_t)16 << 20)

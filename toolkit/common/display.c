@@ -13,8 +13,8 @@
 
 static char *next_buffer(void)
 {
-	static _Thread_local char buffers[BUFFERS][BUFFER_BYTES];
-	static _Thread_local unsigned next;
+	static thread_local char buffers[BUFFERS][BUFFER_BYTES];
+	static thread_local unsigned next;
 
 	return buffers[next++ % BUFFERS];
 }

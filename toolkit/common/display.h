@@ -3,7 +3,6 @@
 #ifndef APUS_TOOLS_DISPLAY_H
 #define APUS_TOOLS_DISPLAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -8,8 +8,6 @@
 #ifndef APUS_TOOLKIT_COMMON_TOPICS_H
 #define APUS_TOOLKIT_COMMON_TOPICS_H
 
-#include <stdbool.h>
-
 #include "toolkit/common/options.h"
 
 struct topic_pattern {

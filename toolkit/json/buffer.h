@@ -3,7 +3,6 @@
 #ifndef APUS_TOOLS_BUFFER_H
 #define APUS_TOOLS_BUFFER_H
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 /** The library reports sizes as `int`, so no sample can need more. */

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <math.h>
 
-static _Thread_local struct {
+static thread_local struct {
 	FILE *to;
 	uint64_t arrays; /* a bit for each open level, the innermost lowest; set for an array */
 	unsigned depth;

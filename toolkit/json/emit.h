@@ -9,7 +9,6 @@
 #ifndef APUS_TOOLS_JSON_EMIT_H
 #define APUS_TOOLS_JSON_EMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -9,7 +9,6 @@
 #define APUS_TOOLS_MCAP_FORMAT_H
 
 #include <endian.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>

@@ -3,7 +3,6 @@
 #ifndef APUS_TOOLS_METER_H
 #define APUS_TOOLS_METER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define METER_INTERVAL_NS INT64_C(1000000000)

@@ -6,7 +6,6 @@
 
 #include <limits.h>
 #include <openssl/pem.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct path {

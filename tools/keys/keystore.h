@@ -5,8 +5,6 @@
 
 #include "toolkit/common/options.h"
 
-#include <stdbool.h>
-
 struct keys_options {
 	struct option_list publish, subscribe;
 	int64_t days;

@@ -162,7 +162,7 @@ static bool would_be_lost(struct nlmsghdr *message, unsigned ifindex)
 /* Looks at all tables of all families. True also if the kernel does not list them. */
 static bool has_added_routes(unsigned ifindex)
 {
-	static _Alignas(struct nlmsghdr) char buffer[32768];
+	static alignas(struct nlmsghdr) char buffer[32768];
 	const struct {
 		struct nlmsghdr header;
 		struct rtmsg route;

@@ -64,7 +64,7 @@ static const struct role {
 
 static const struct apus_type octets = {.kind = APUS_KIND_SEQUENCE,
 					.size_bytes = sizeof(struct apus_sequence),
-					.align_bytes = _Alignof(struct apus_sequence),
+					.align_bytes = alignof(struct apus_sequence),
 					.element = &apus_type_octet};
 static const struct apus_member members[] = {
 	{"key", &apus_type_uint32, offsetof(struct perf_sample, key), 0, .key = true},
@@ -80,7 +80,7 @@ static const struct apus_type *sample_type(void)
 	static struct apus_type type = {"apus::Perf",
 					APUS_KIND_STRUCT,
 					.size_bytes = sizeof(struct perf_sample),
-					.align_bytes = _Alignof(struct perf_sample),
+					.align_bytes = alignof(struct perf_sample),
 					.members = members,
 					.member_count = sizeof(members) / sizeof(members[0])};
 

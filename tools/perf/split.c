@@ -20,7 +20,7 @@ struct follow_up {
 	uint64_t seq, time_ns;
 };
 
-_Static_assert(sizeof(struct follow_up) == SPLIT_BYTES, "it has no padding");
+static_assert(sizeof(struct follow_up) == SPLIT_BYTES, "it has no padding");
 
 static uint32_t boot_id(void)
 {

@@ -3,8 +3,6 @@
 #ifndef APUS_TOOLS_QOS_IMPORT_H
 #define APUS_TOOLS_QOS_IMPORT_H
 
-#include <stdbool.h>
-
 /** Prints the profiles of the files on stdout, and the losses on stderr. Returns an exit code. */
 int qos_import(char *const *paths, int count, bool is_strict);
 

@@ -3,8 +3,6 @@
 #ifndef APUS_TOOLS_QOS_PATTERNS_H
 #define APUS_TOOLS_QOS_PATTERNS_H
 
-#include <stdbool.h>
-
 struct pattern {
 	const char *text;
 	struct pattern *next;

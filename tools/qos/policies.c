@@ -177,7 +177,7 @@ static const struct row {
 	{"ignore_member_names", CONSISTENCY, "ignore_member_names", as_switch, READERS},
 	{"prevent_type_widening", CONSISTENCY, "prevent_type_widening", as_switch, READERS},
 };
-_Static_assert(sizeof(rows) / sizeof(rows[0]) == FIELD_COUNT, "a field for each row");
+static_assert(sizeof(rows) / sizeof(rows[0]) == FIELD_COUNT, "a field for each row");
 
 static void read_member(struct policies *p, struct element *member, bool is_writer)
 {

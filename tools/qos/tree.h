@@ -8,8 +8,6 @@
 #ifndef APUS_TOOLS_QOS_TREE_H
 #define APUS_TOOLS_QOS_TREE_H
 
-#include <stdbool.h>
-
 #include "base/shared/xml.h"
 
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): `child` is a declarator. */

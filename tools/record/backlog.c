@@ -14,7 +14,7 @@ struct backlog_block {
 	_Atomic(struct backlog_block *) next; /* set once the block is full */
 	size_t capacity;
 	atomic_size_t used_bytes;
-	_Alignas(64) uint8_t data[];
+	alignas(64) uint8_t data[];
 };
 
 static size_t entry_bytes(const struct apus_raw_sample *s)

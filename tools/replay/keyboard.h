@@ -7,8 +7,6 @@
 #ifndef APUS_TOOLS_REPLAY_KEYBOARD_H
 #define APUS_TOOLS_REPLAY_KEYBOARD_H
 
-#include <stdbool.h>
-
 enum key { KEY_NONE, KEY_PAUSE, KEY_STEP, KEY_GONE /**< the terminal has hung up */ };
 
 /** Returns false if stdin is no terminal. The other calls are allowed in any case. */

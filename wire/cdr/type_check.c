@@ -94,7 +94,7 @@ static const char *check_scalar(const struct apus_type *type)
 static const char *check_string(const struct apus_type *type)
 {
 	if (type->bound == 0 &&
-	    (type->size_bytes != sizeof(char *) || type->align_bytes != _Alignof(char *)))
+	    (type->size_bytes != sizeof(char *) || type->align_bytes != alignof(char *)))
 		return "an unbounded string has the size and the alignment of a pointer";
 	/* uint64_t: the bound may be UINT32_MAX. */
 	if (type->bound && type->size_bytes != (uint64_t)type->bound + 1)
@@ -130,7 +130,7 @@ static const char *check_collection(const struct apus_type *type, int depth,
 		return "the elements of a wide string are octets";
 	if (type->kind == APUS_KIND_SEQUENCE)
 		return type->size_bytes == sizeof(struct apus_sequence) &&
-				       type->align_bytes == _Alignof(struct apus_sequence)
+				       type->align_bytes == alignof(struct apus_sequence)
 			       ? NULL
 			       : "a sequence has the size and the alignment of struct apus_sequence";
 	if (!dims_valid(type))
@@ -168,7 +168,7 @@ static uint32_t slot_bytes(const struct apus_member *m)
 
 static uint32_t slot_align(const struct apus_member *m)
 {
-	return m->optional || m->external ? _Alignof(void *) : m->type->align_bytes;
+	return m->optional || m->external ? alignof(void *) : m->type->align_bytes;
 }
 
 static bool slots_overlap(const struct apus_member *a, const struct apus_member *b)

@@ -8,7 +8,6 @@
 #ifndef APUS_WIRE_DISCOVERY_CLOCK_H
 #define APUS_WIRE_DISCOVERY_CLOCK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,7 @@
 #define LENGTH_MASK 0x3ffu
 #define SKIP_MASK   0xfc00u
 
-_Static_assert(APUS_WIRE_SEQ_MAX <= INT64_MAX - APUS_WIRE_RUN_MAX, "no number of a part overflows");
+static_assert(APUS_WIRE_SEQ_MAX <= INT64_MAX - APUS_WIRE_RUN_MAX, "no number of a part overflows");
 
 /* Stands behind the latest sample. */
 struct cursor {

@@ -8,7 +8,6 @@
 #ifndef APUS_WIRE_RTPS_GROUP_PROBE_H
 #define APUS_WIRE_RTPS_GROUP_PROBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /** What a reader does with the multicast of one writer. */

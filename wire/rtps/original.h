@@ -10,7 +10,6 @@
 #ifndef APUS_WIRE_RTPS_ORIGINAL_H
 #define APUS_WIRE_RTPS_ORIGINAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define APUS_WIRE_PID_ORIGINAL_WRITER 0x0061u

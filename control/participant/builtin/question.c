@@ -9,8 +9,8 @@
 #define PAUSE_MIN_NS APUS_NS_PER_MS
 #define PAUSE_MAX_NS (250 * APUS_NS_PER_MS)
 
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ && sizeof(struct apus_ctl_question) == 56,
-	       "the struct is the wire format");
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ && sizeof(struct apus_ctl_question) == 56,
+	      "the struct is the wire format");
 
 /* An encapsulation header, and a text where a TypeLookup reply has the GUID of its request. */
 static const char mark[20] = "\0\1\0\0apus.question=1";

@@ -12,9 +12,8 @@
 
 #define RANGE_BYTES sizeof(struct apus_feed_range)
 
-_Static_assert(RANGE_BYTES == 40 &&
-		       APUS_DP_RECEIVED_PAGE * RANGE_BYTES == APUS_CTL_ATTACHMENT_BYTES,
-	       "the struct is the wire format");
+static_assert(RANGE_BYTES == 40 && APUS_DP_RECEIVED_PAGE * RANGE_BYTES == APUS_CTL_ATTACHMENT_BYTES,
+	      "the struct is the wire format");
 
 struct apus_ctl_received {
 	struct apus_ctl_question question; /* for the next page */

@@ -26,7 +26,7 @@ struct request {
 	} last[APUS_FEED_REQUEST_WRITERS];
 };
 
-_Static_assert(sizeof(struct request) <= APUS_ENDPOINT_DATA_BYTES_MAX, "the longest fits");
+static_assert(sizeof(struct request) <= APUS_ENDPOINT_DATA_BYTES_MAX, "the longest fits");
 
 struct apus_bytes apus_ctl_request_encode(const struct apus_feed_request *request, bool resumes,
 					  uint8_t room[APUS_ENDPOINT_DATA_BYTES_MAX])

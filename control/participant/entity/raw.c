@@ -38,7 +38,7 @@ static const struct apus_type key_hash_type = {.kind = APUS_KIND_ARRAY,
 					       .element = &apus_type_octet};
 static const struct apus_type bytes_type = {.kind = APUS_KIND_SEQUENCE,
 					    .size_bytes = sizeof(struct apus_sequence),
-					    .align_bytes = _Alignof(struct apus_sequence),
+					    .align_bytes = alignof(struct apus_sequence),
 					    .element = &apus_type_octet};
 static const struct apus_member opaque_members[] = {
 	{"apus_opaque_key", &key_hash_type, offsetof(struct opaque, key_hash), 0, .key = true},
@@ -46,9 +46,9 @@ static const struct apus_member opaque_members[] = {
 };
 static const struct apus_type opaque_types[2] = {
 	{"apus::Opaque", APUS_KIND_STRUCT, .size_bytes = sizeof(struct opaque),
-	 .align_bytes = _Alignof(struct opaque), .members = &opaque_members[1], .member_count = 1},
+	 .align_bytes = alignof(struct opaque), .members = &opaque_members[1], .member_count = 1},
 	{"apus::Opaque", APUS_KIND_STRUCT, .size_bytes = sizeof(struct opaque),
-	 .align_bytes = _Alignof(struct opaque), .members = opaque_members, .member_count = 2},
+	 .align_bytes = alignof(struct opaque), .members = opaque_members, .member_count = 2},
 };
 
 const struct apus_type *apus_type_opaque(bool keyed)

@@ -23,9 +23,9 @@
 
 enum word { W_MAGIC, W_ID, W_REPLY_BYTES, W_GROUP, W_STATUS, W_HASH = W_STATUS + 6, WORDS };
 
-_Static_assert(WORDS * 4 == APUS_NT_HEADER_BYTES &&
-		       sizeof(struct apus_nt_status) == sizeof(uint32_t[W_HASH - W_STATUS]),
-	       "the header's layout");
+static_assert(WORDS * 4 == APUS_NT_HEADER_BYTES &&
+		      sizeof(struct apus_nt_status) == sizeof(uint32_t[W_HASH - W_STATUS]),
+	      "the header's layout");
 
 static uint32_t mix(uint32_t state, uint32_t value)
 {

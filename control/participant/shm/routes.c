@@ -45,9 +45,9 @@ void apus_ctl_shm_open_routes(struct apus_participant *p)
 }
 
 /* A key of a tree points to the field `writer` of a route. */
-_Static_assert(offsetof(struct apus_ctl_shm_route, reader) ==
-		       offsetof(struct apus_ctl_shm_route, writer) + sizeof(struct apus_guid),
-	       "a pair is one key");
+static_assert(offsetof(struct apus_ctl_shm_route, reader) ==
+		      offsetof(struct apus_ctl_shm_route, writer) + sizeof(struct apus_guid),
+	      "a pair is one key");
 
 static int compare_writers(const void *a, const void *b)
 {

@@ -14,7 +14,7 @@
 
 static char first_log[256], last_log[256];
 static bool has_unmapped;
-static _Thread_local bool expects_refusal, is_in_virtual_device;
+static thread_local bool expects_refusal, is_in_virtual_device;
 /* All accesses to these two are relaxed: each is a setting that orders nothing. */
 static apus_dp_log_fn *_Atomic sink;
 static _Atomic enum apus_dpdk_log_mode mode;

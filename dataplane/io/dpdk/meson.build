@@ -12,7 +12,7 @@ dpdk_sources = ['device.c', 'eal.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pc
 dpdk_sources += ['driver/nic_clock.c', 'capture.c', 'linger.c', 'log.c', 'nic_stats.c', 'pcapng.c', 'stamps.c']
 
 # The XDP program is compiled for BPF, and embedded as a list of bytes.
-bpf_clang = find_program('clang', 'clang-19', 'clang-14', native: true, required: false)
+bpf_clang = find_program('clang-22', 'clang', native: true, required: false)
 libbpf = dependency('libbpf', version: '>=0.8', required: false)
 if bpf_clang.found() and libbpf.found()
   filter_object = custom_target(input: 'kernel/filter.bpf.c', output: 'filter.bpf', depend_files: 'kernel/filter_maps.h',
@@ -25,7 +25,7 @@ else
   warning('Without clang and libbpf, an AF_XDP port takes all traffic of its interface.')
   dpdk_sources += 'kernel/filter_absent.c'
 endif
-# gcc 12 inlines nothing between files of different -march, and DPDK's flags have one. Where the linker optimises, the IP
+# GCC inlines nothing between files of different -march, and DPDK's flags have one. Where the linker optimises, the IP
 # layer is compiled with them.
 is_whole = is_lto or get_option('b_lto')
 dpdk_lib = static_library('apus_dpdk', dpdk_sources, is_whole ? ip_sources : [], pic: true,

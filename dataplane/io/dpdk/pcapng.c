@@ -164,7 +164,7 @@ static bool put_statistics(struct apus_dpdk_pcapng *f, const struct apus_dpdk_pc
 	return end_block(f, at, is_last ? 0 : LAST_BLOCK_BYTES);
 }
 
-_Static_assert(44 + sizeof(LAST_COMMENT) - 1 <= LAST_BLOCK_BYTES, "the last block fits");
+static_assert(44 + sizeof(LAST_COMMENT) - 1 <= LAST_BLOCK_BYTES, "the last block fits");
 
 bool apus_dpdk_pcapng_put_drops(struct apus_dpdk_pcapng *f,
 				const struct apus_dpdk_pcapng_drops *drops)

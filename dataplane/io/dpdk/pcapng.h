@@ -11,7 +11,6 @@
 #ifndef APUS_DPDK_PCAPNG_H
 #define APUS_DPDK_PCAPNG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/uio.h>

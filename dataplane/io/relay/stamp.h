@@ -14,8 +14,8 @@
 /** An older time means that the daemon is in another time namespace. */
 #define APUS_DP_RELAY_STAMP_AGE_NS (60 * APUS_NS_PER_SEC)
 
-_Static_assert(APUS_DP_RELAY_STAMP_AT + 3 <= APUS_SHM_PACKET_WORDS * sizeof(uint64_t),
-	       "three bytes follow the address");
+static_assert(APUS_DP_RELAY_STAMP_AT + 3 <= APUS_SHM_PACKET_WORDS * sizeof(uint64_t),
+	      "three bytes follow the address");
 
 /** Call this after apus_dp_relay_put_addr(). */
 static inline void apus_dp_relay_put_stamp(struct apus_shm_packet *packet,

@@ -52,7 +52,7 @@ static int join_source(int fd, const struct apus_dp_netif *link, const struct ap
 		       const struct apus_dp_addr *source)
 {
 	struct group_source_req request = {.gsr_interface = link->ifindex};
-	union apus_dp_sockaddr address;
+	union apus_dp_sockaddr address = {};
 
 	if (!source->family)
 		return membership(fd, true, link, group);

@@ -62,7 +62,7 @@ struct apus_dp_ready {
 	struct ring rings[RING_MAX];
 };
 
-_Static_assert(APUS_DP_UDP_SOCKET_MAX == UINT8_MAX + 1, "a place and a list index are one byte");
+static_assert(APUS_DP_UDP_SOCKET_MAX == UINT8_MAX + 1, "a place and a list index are one byte");
 
 /* --- a ring for each thread ------------------------------------------------------------------ */
 

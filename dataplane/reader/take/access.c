@@ -189,10 +189,10 @@ static APUS_NOINLINE struct apus_dp_slot *key_payload(struct apus_dp_reader *r,
 
 #define SAME_PLACE(in_info, in_record) \
 	(offsetof(struct apus_sample_info, in_info) == offsetof(struct apus_dp_record, in_record))
-_Static_assert(SAME_PLACE(writer, writer) && SAME_PLACE(seq, seq) &&
-		       SAME_PLACE(source_time_ns, source_time) &&
-		       SAME_PLACE(reception_time_ns, reception_time),
-	       "a record begins as a sample's info does");
+static_assert(SAME_PLACE(writer, writer) && SAME_PLACE(seq, seq) &&
+		      SAME_PLACE(source_time_ns, source_time) &&
+		      SAME_PLACE(reception_time_ns, reception_time),
+	      "a record begins as a sample's info does");
 
 /* Describes an entry, apart from its ranks and its view state. */
 static APUS_ALWAYS_INLINE void describe(const struct apus_dp_history *h,

@@ -38,7 +38,7 @@ struct direct {
 	struct apus_dp_lookup lookups[RUN];
 	uint8_t ranks[RUN]; /* how many later samples its instance has */
 	uint8_t order[RUN]; /* the records of the results */
-	_Alignas(APUS_LINE_BYTES) uint8_t copy[COPY_BYTES + APUS_LINE_BYTES];
+	alignas(APUS_LINE_BYTES) uint8_t copy[COPY_BYTES + APUS_LINE_BYTES];
 };
 
 /* ---- payloads ------------------------------------------------------------------------------- */

@@ -20,12 +20,12 @@
 static const struct apus_type octets = {.kind = APUS_KIND_SEQUENCE,
 					.element = &apus_type_uint8,
 					.size_bytes = sizeof(struct apus_sequence),
-					.align_bytes = _Alignof(struct apus_sequence)};
+					.align_bytes = alignof(struct apus_sequence)};
 static const struct apus_member member = {.name = "data", .type = &octets};
 static const struct apus_type blob = {.name = "Blob",
 				      .kind = APUS_KIND_STRUCT,
 				      .size_bytes = sizeof(struct apus_sequence),
-				      .align_bytes = _Alignof(struct apus_sequence),
+				      .align_bytes = alignof(struct apus_sequence),
 				      .members = &member,
 				      .member_count = 1};
 

@@ -12,7 +12,7 @@
 #define LARGE_BYTES (3u << 20)
 
 static atomic_bool refuses;
-static _Thread_local bool is_writing;
+static thread_local bool is_writing;
 
 void *__real_mremap(void *base, size_t bytes, size_t new_bytes, int flags, ...);
 void *__wrap_mremap(void *base, size_t bytes, size_t new_bytes, int flags, ...);
@@ -36,13 +36,13 @@ void *__wrap_mremap(void *base, size_t bytes, size_t new_bytes, int flags, ...)
 static const struct apus_type bytes_type = {.kind = APUS_KIND_SEQUENCE,
 					    .element = &apus_type_octet,
 					    .size_bytes = sizeof(struct apus_sequence),
-					    .align_bytes = _Alignof(struct apus_sequence)};
+					    .align_bytes = alignof(struct apus_sequence)};
 static const struct apus_member image_member = {.name = "pixels", .type = &bytes_type};
 static const struct apus_type image_type = {.name = "Image",
 					    .kind = APUS_KIND_STRUCT,
 					    .extensibility = APUS_FINAL,
 					    .size_bytes = sizeof(struct apus_sequence),
-					    .align_bytes = _Alignof(struct apus_sequence),
+					    .align_bytes = alignof(struct apus_sequence),
 					    .members = &image_member,
 					    .member_count = 1};
 

@@ -20,7 +20,7 @@ static const struct apus_type name_type = {.kind = APUS_KIND_STRING,
 	{                                                       \
 		.kind = APUS_KIND_SEQUENCE, .element = &(type), \
 		.size_bytes = sizeof(struct apus_sequence),     \
-		.align_bytes = _Alignof(struct apus_sequence)   \
+		.align_bytes = alignof(struct apus_sequence)    \
 	}
 
 static const struct apus_type pixels_type = SEQUENCE_OF(apus_type_octet);
@@ -38,7 +38,7 @@ static const struct apus_type frame_type = {.name = "Frame",
 					    .kind = APUS_KIND_STRUCT,
 					    .extensibility = APUS_FINAL,
 					    .size_bytes = sizeof(struct frame),
-					    .align_bytes = _Alignof(struct frame),
+					    .align_bytes = alignof(struct frame),
 					    .members = frame_members,
 					    .member_count = 2};
 

@@ -35,7 +35,7 @@ static const struct apus_type quote_type = {.name = "Quote",
 					    .kind = APUS_KIND_STRUCT,
 					    .extensibility = APUS_APPENDABLE,
 					    .size_bytes = sizeof(struct quote),
-					    .align_bytes = _Alignof(struct quote),
+					    .align_bytes = alignof(struct quote),
 					    .members = members,
 					    .member_count = 3};
 

@@ -270,7 +270,7 @@ static const struct apus_member order_members[] = {
 static const struct apus_type order_type = {.name = "Order",
 					    .kind = APUS_KIND_STRUCT,
 					    .size_bytes = sizeof(struct order),
-					    .align_bytes = _Alignof(struct order),
+					    .align_bytes = alignof(struct order),
 					    .members = order_members,
 					    .member_count = 4};
 

@@ -34,7 +34,7 @@ static const struct apus_type name_type = {
 	.kind = APUS_KIND_STRING, .size_bytes = 9, .align_bytes = 1, .bound = 8};
 static const struct apus_type body_type = {.kind = APUS_KIND_SEQUENCE,
 					   .size_bytes = sizeof(struct apus_sequence),
-					   .align_bytes = _Alignof(struct apus_sequence),
+					   .align_bytes = alignof(struct apus_sequence),
 					   .element = &apus_type_uint8};
 
 enum filter { ALL, BY_ID, BY_NAME, BY_BOTH, FILTERS };
@@ -133,7 +133,7 @@ static void draw_type(void)
 	s.type = (struct apus_type){.name = "Item",
 				    .kind = APUS_KIND_STRUCT,
 				    .size_bytes = sizeof(struct item),
-				    .align_bytes = _Alignof(struct item),
+				    .align_bytes = alignof(struct item),
 				    .members = s.members,
 				    .member_count = 4,
 				    .extensibility = draw(2) ? APUS_FINAL : APUS_APPENDABLE};

@@ -9,8 +9,8 @@
 
 #define READERS 6
 
-static _Thread_local int own_rings;
-static _Thread_local bool is_real_time;
+static thread_local int own_rings;
+static thread_local bool is_real_time;
 static _Atomic int worker_rings;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */

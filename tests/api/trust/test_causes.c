@@ -33,9 +33,9 @@ static const struct apus_member point_members[] = {
 	{"intensity", &apus_type_uint8, offsetof(struct point, intensity), 1},
 };
 
-#define TYPE(c_type, ...)                                                                  \
-	{                                                                                  \
-		.size_bytes = sizeof(c_type), .align_bytes = _Alignof(c_type), __VA_ARGS__ \
+#define TYPE(c_type, ...)                                                                 \
+	{                                                                                 \
+		.size_bytes = sizeof(c_type), .align_bytes = alignof(c_type), __VA_ARGS__ \
 	}
 
 static const struct apus_type image_type =

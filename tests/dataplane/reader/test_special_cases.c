@@ -743,7 +743,7 @@ static void a_new_local_writer_is_asked_for_its_history(void **state)
 /* The set of the first writer waits until the second one has shown that it has no part in it. */
 static void a_ring_goes_on_behind_a_set_that_has_waited(void **state)
 {
-	static _Alignas(4096) uint8_t cells[65536], page[65536];
+	static alignas(4096) uint8_t cells[65536], page[65536];
 	static struct apus_dp_publisher publisher = {
 		.eid = {0x108}, .access_scope = APUS_SCOPE_GROUP, .coherent_access = true};
 	static struct apus_dp_subscriber subscriber = {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(app CXX)
 find_package(apus 0.1 REQUIRED)
 add_executable(app app.cpp)

@@ -15,6 +15,8 @@ if not have_rosidl
   subdir_done()
 endif
 rosidl_args += ['-isystem/usr/include/rosidl_runtime_cpp', '-isystem/usr/include/rosidl_typesupport_interface']
+# The plug-in keeps to the standard of ROS 2. Debian's rosidl generates headers that lack <cstdint>.
+rosidl_cpp_args = [rosidl_args, '-std=gnu++17', '-include', 'cstdint']
 
 rosidl_messages = custom_target('rosidl-messages', output: ['messages.c', 'messages.cc', 'messages.hpp'],
   depend_files: ['msg/Cloud.msg', 'msg/Grid.msg', 'msg/Letter.idl', 'msg/Point.msg'],
@@ -26,7 +28,7 @@ foreach name : ['context', 'decode', 'encode', 'endpoint', 'filter', 'graph', 'l
 endforeach
 test('rmw_core', executable('test_rmw_core', 'test_codec.cc', 'test_nodes.cc', rmw_core, rosidl_messages[2],
     link_with: static_library('rosidl-messages', rosidl_messages, c_args: [rosidl_args, '-w'],
-      cpp_args: [rosidl_args, '-w'], override_options: 'optimization=0', build_by_default: false),
-    include_directories: '../../../ros/rmw_apus', cpp_args: rosidl_args,
+      cpp_args: [rosidl_cpp_args, '-w'], override_options: 'optimization=0', build_by_default: false),
+    include_directories: '../../../ros/rmw_apus', cpp_args: rosidl_cpp_args,
     dependencies: [rosidl_deps, cmocka], override_options: 'optimization=0'),
   suite: ['unit', 'extended'], timeout: 120)

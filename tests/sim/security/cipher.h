@@ -3,7 +3,6 @@
 #ifndef APUS_TESTS_SIM_CIPHER_H
 #define APUS_TESTS_SIM_CIPHER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef APUS_TESTS_SIM_KEYSTORE_H
 #define APUS_TESTS_SIM_KEYSTORE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /** The values of the protect_* keys. The two with origin authentication follow ENCRYPT. */

@@ -94,7 +94,7 @@ static void agrees_with_the_general_walk(void **state)
 
 	(void)state;
 	for (int round = 0; round < 20000; round++) {
-		_Alignas(8) uint8_t sample[MEMBERS * MEMBER_BYTES];
+		alignas(8) uint8_t sample[MEMBERS * MEMBER_BYTES];
 		int representation = round % 2 ? APUS_XCDR2 : APUS_XCDR1, bytes;
 		struct apus_member members[MEMBERS];
 		struct apus_wire_key_path path;

@@ -3,7 +3,6 @@
 #ifndef APUS_IDLC_RUN_H
 #define APUS_IDLC_RUN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /** Creates a directory under TMPDIR. Returns NULL after a message on standard error. */

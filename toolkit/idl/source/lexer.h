@@ -3,7 +3,6 @@
 #ifndef APUS_IDLC_LEXER_H
 #define APUS_IDLC_LEXER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -131,7 +131,7 @@ static void get_sequence(struct codec_function *f, const struct apus_type *type,
 	codec_line(f, "apus_codec_store(%s, n%d, 8);", codec_address(place).text, n);
 	codec_flow(f, "if (n%d) {", n);
 	if (apus_type_is_wstring(type)) {
-		place = take(f, slot, n, 1, _Alignof(uint16_t));
+		place = take(f, slot, n, 1, alignof(uint16_t));
 		codec_line(f, "APUS_CODEC_EXPECT(n%d %% 2 == 0);", n);
 		codec_line(f, "apus_codec_copy(v%d, %s, n%d);", place.variable,
 			   codec_reserve_many(f, n, 1).text, n);

@@ -3,7 +3,6 @@
 #ifndef APUS_DPDK_DRIVER_QUIRKS_H
 #define APUS_DPDK_DRIVER_QUIRKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct apus_dpdk_quirks {

@@ -7,7 +7,6 @@
 #ifndef APUS_DPDK_KERNEL_DESCRIPTORS_H
 #define APUS_DPDK_KERNEL_DESCRIPTORS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct apus_dpdk_fd {

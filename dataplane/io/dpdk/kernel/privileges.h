@@ -4,7 +4,6 @@
 #define APUS_DPDK_KERNEL_PRIVILEGES_H
 
 #include <linux/capability.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,7 @@
 
 #define VDEV    "net_null_stub"
 #define STUB    __attribute__((visibility("default")))
-#define REAL(f) ((__typeof__(&(f)))dlsym(RTLD_NEXT, #f))
+#define REAL(f) ((typeof(&(f)))dlsym(RTLD_NEXT, #f))
 
 struct stub_nic nic;
 const struct apus_dp_plugin *plugin;

@@ -34,7 +34,7 @@
 #define VDEV    "net_null_nic" /* the port's name, which is not its address */
 #define NODE    0
 #define STUB    __attribute__((visibility("default")))
-#define REAL(f) ((__typeof__(&(f)))dlsym(RTLD_NEXT, #f))
+#define REAL(f) ((typeof(&(f)))dlsym(RTLD_NEXT, #f))
 
 static const struct apus_dp_plugin *plugin;
 static struct apus_dp_port *port;

@@ -150,7 +150,7 @@ static void off_leaves_the_queue_alone(void **state)
 static struct apus_dp_rx from_socket(struct timespec nic_time)
 {
 	const struct timespec times[3] = {{5000, 400 * US}, {0}, nic_time};
-	_Alignas(struct cmsghdr) uint8_t control[APUS_DP_TIMESTAMP_BYTES];
+	alignas(struct cmsghdr) uint8_t control[APUS_DP_TIMESTAMP_BYTES];
 	const struct cmsghdr header = {CMSG_LEN(sizeof(times)), SOL_SOCKET, SCM_TIMESTAMPING};
 	struct apus_dp_rx rx;
 

@@ -31,7 +31,7 @@
 #include <cmocka.h>
 
 #define STUB           __attribute__((visibility("default")))
-#define REAL(f)        ((__typeof__(&(f)))dlsym(RTLD_NEXT, #f))
+#define REAL(f)        ((typeof(&(f)))dlsym(RTLD_NEXT, #f))
 #define RUN(command)   assert_int_equal(system(command), 0)
 #define PATIENCE_STEPS 20000 /* of a millisecond */
 #define MULTI_BUFFER   (1 << 4)

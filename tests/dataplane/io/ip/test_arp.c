@@ -105,7 +105,7 @@ static void probes_find_who_has_our_address(void **state)
 	apus_ip_probe(ip);
 	make_arp(7, 1, 7, 2, frame);
 	assert_int_equal(apus_ip_input(ip, frame, 42, 0, l->now, &d), APUS_IP_CONSUMED);
-	for (int i = 0; (sent = apus_ip_next_control(ip, &bytes)); i++)
+	while ((sent = apus_ip_next_control(ip, &bytes)))
 		assert_int_equal(sent[31], 2); /* sender 10.0.0.2: no probe */
 	apus_ip_destroy(ip);
 }
