@@ -60,6 +60,9 @@ if not get_option('libdir').startswith('/') and not get_option('bindir').startsw
 endif
 command_rpath = get_option('prefix') == '/usr' ? '' : '$ORIGIN' / libdir_from_bindir
 
+# Some linkers default to DT_RPATH, which LD_LIBRARY_PATH cannot override.
+add_project_link_arguments('-Wl,--enable-new-dtags', language: ['c', 'cpp'])
+
 # Threads of Apus and of DPDK can outlive dlclose(), so the code of the libraries stays mapped.
 stay_loaded = ['-Wl,-z,nodelete']
 

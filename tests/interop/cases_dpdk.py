@@ -226,7 +226,8 @@ def hostile(port, seconds):
         grown = pub.process.rss_kib() - before
         print(f"     {sum(value for value in sent.values() if isinstance(value, int))} bad frames, memory grew by "
               f"{grown} KiB", flush=True)
-        expect(grown < 16384, f"memory grew by {grown} KiB")
+        sanitized = Paths.peers != Paths.build  # its shadow memory and stacks grow by themselves
+        expect(sanitized or grown < 16384, f"memory grew by {grown} KiB")
         checks.complete(sub.finish(), count, ("RED",))
         pub.finish()
 

@@ -188,7 +188,8 @@ static FILE *open_document(const char *path)
 					     XML_ErrorString(XML_GetErrorCode(parser))));
 	}
 	XML_ParserFree(parser);
-	rewind(file);
+	if (fseek(file, 0, SEEK_SET) != 0)
+		give_up("rewind", path);
 	return file;
 }
 

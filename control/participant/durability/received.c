@@ -45,7 +45,7 @@ void apus_ctl_received_answered(struct apus_writer *feed, const struct apus_ctl_
 	if (!h || h->state != ASKING || !apus_guid_equal(&q->asked, &h->question.asked) ||
 	    q->detail != h->question.detail || q->value != h->question.value)
 		return;
-	h = realloc(h, sizeof(*h) + (h->count + count) * RANGE_BYTES);
+	h = realloc(feed->received, sizeof(*h) + (h->count + count) * RANGE_BYTES);
 	if (!h)
 		return;
 	feed->received = h;

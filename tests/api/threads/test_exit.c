@@ -261,7 +261,7 @@ static const char *text_of(FILE *errors)
 {
 	static char text[4096];
 
-	rewind(errors);
+	assert_int_equal(fseek(errors, 0, SEEK_SET), 0);
 	text[fread(text, 1, sizeof(text) - 1, errors)] = 0;
 	fclose(errors);
 	return text;
