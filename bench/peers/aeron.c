@@ -86,6 +86,7 @@ static void tune(aeron_driver_context_t *c, const struct peer_options *o)
 	must(aeron_driver_context_set_socket_so_sndbuf(c, SOCKET_BYTES));
 	must(aeron_driver_context_set_rcv_initial_window_length(c, SOCKET_BYTES));
 	must(aeron_driver_context_set_receiver_io_vector_capacity(c, o->echoes ? 1 : DATAGRAMS));
+	must(aeron_driver_context_set_sender_io_vector_capacity(c, DATAGRAMS));
 	must(aeron_driver_context_set_network_publication_max_messages_per_send(
 		c, o->echoes ? 1 : DATAGRAMS));
 }
