@@ -214,7 +214,7 @@ bool apus_dp_durable_survey(struct apus_reader *r, struct apus_dp_history_source
 
 	apus_dp_reader_turn(r);
 	apus_dp_reader_expire(r->dp, apus_mono_now());
-	match = apus_dp_durable_match_of(r->dp, &writer->guid);
+	match = apus_dp_reader_match_with(r->dp, &writer->guid);
 	if (match) {
 		writer->is_done |= !apus_dp_match_is_alive(match) ||
 				   (!answers && has_reached_heartbeat(match, &writer->end));

@@ -89,6 +89,21 @@ static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
 	return s;
 }
 
+/* It steps through the writer's readers and the reader's writers in turn, because either may be thousands. */
+struct apus_dp_reader_state *apus_dp_reader_match_with(const struct apus_dp_reader *r,
+						       const struct apus_guid *writer)
+{
+	struct apus_dp_reader_state *s = *apus_dp_writer_bucket(r->worker, writer);
+
+	for (uint32_t i = 0; s && i < r->match_count; i++, s = s->chain_next) {
+		if (s->reader == r && apus_guid_equal(&s->guid, writer))
+			return s;
+		if (apus_guid_equal(&r->matches[i]->guid, writer))
+			return r->matches[i];
+	}
+	return NULL;
+}
+
 /* Returns true if the writer's strength has changed. */
 static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_writer_match *m,
 			  struct apus_mono now)

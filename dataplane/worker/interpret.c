@@ -114,22 +114,13 @@ static inline bool is_in_pass(const struct apus_dp_pass *pass, const struct apus
 	return pass->serial >= s->net.spooled_from && (!pass->is_sift || s->net.is_sifted);
 }
 
-/* The match of a named reader with c->writer, or NULL. It steps through the writer's readers and the reader's writers
- * in turn, because either may be thousands. */
+/* The match of a named reader with c->writer, or NULL. */
 static APUS_NOINLINE struct apus_dp_reader_state *search_named(const struct context *c,
 							       struct apus_eid reader)
 {
 	const struct apus_dp_reader *r = apus_dp_worker_reader(c->worker, reader);
-	struct apus_dp_reader_state *s = c->found;
 
-	for (uint32_t i = 0; r && s && i < r->match_count;
-	     i++, s = next_of(s->chain_next, &c->writer)) {
-		if (s->reader == r)
-			return s;
-		if (apus_guid_equal(&r->matches[i]->guid, &c->writer))
-			return r->matches[i];
-	}
-	return NULL;
+	return r ? apus_dp_reader_match_with(r, &c->writer) : NULL;
 }
 
 /* The first state of c->writer that a submessage for `reader` may concern. */

@@ -11,7 +11,12 @@
 #include "control/participant/builtin/refilter.h"
 #include "dataplane/api/observe.h"
 
+#include <search.h>
 #include <stdlib.h>
+
+/* A survey visits all sources. So news wait for each other, this long for each whole group of sources. */
+#define GROUP_SOURCES 64
+#define GROUP_WAIT_NS (250 * APUS_NS_PER_US)
 
 /* A matched writer, or a store. */
 struct source {
@@ -25,8 +30,10 @@ struct apus_ctl_historical {
 	struct apus_ctl_historical *next;
 	struct apus_reader *reader;
 	struct source *sources;
+	void *by_guid;                   /* a tsearch() tree of their GUIDs */
 	uint64_t additions, transitions; /* of the reader, at the last survey */
 	struct apus_mono since, due;     /* of the questions */
+	struct apus_mono news_due;       /* the earliest survey for news */
 	enum apus_historical_state state;
 	uint32_t completions;
 	bool has_news, has_had_source;
@@ -36,23 +43,47 @@ struct apus_ctl_historical {
 struct survey {
 	struct apus_ctl_historical *h;
 	bool asks; /* the questions are due */
+	uint32_t source_count;
 	struct apus_dp_history_survey found;
 };
 
-/* NULL without memory. */
-static struct source *list_source(struct apus_ctl_historical *h, struct apus_guid guid,
-				  uint64_t match_id)
+static int compare_guids(const void *a, const void *b)
 {
-	struct source *s = h->sources;
+	return memcmp(a, b, sizeof(struct apus_guid));
+}
 
-	while (s && (s->match_id != match_id || !apus_guid_equal(&s->history.guid, &guid)))
-		s = s->next;
-	if (!s && (s = malloc(sizeof(*s)))) {
-		*s = (struct source){h->sources, {guid, -1}, match_id};
-		h->sources = s;
-	}
-	if (s)
-		s->is_listed = true;
+static struct source *find_source(const struct apus_ctl_historical *h, const struct apus_guid *guid)
+{
+	struct apus_guid *const *node = tfind(guid, &h->by_guid, compare_guids);
+
+	return node ? APUS_CONTAINER_OF(*node, struct source, history.guid) : NULL;
+}
+
+/* NULL without memory. */
+static struct source *add_source(struct apus_ctl_historical *h, struct apus_guid guid)
+{
+	struct source *s = malloc(sizeof(*s));
+
+	if (!s)
+		return NULL;
+	*s = (struct source){h->sources, {guid, -1}};
+	if (tsearch(&s->history.guid, &h->by_guid, compare_guids))
+		return h->sources = s;
+	free(s);
+	return NULL;
+}
+
+/* A new match with a known writer begins anew. NULL without memory. */
+static struct source *list_source(struct survey *v, struct apus_guid guid, uint64_t match_id)
+{
+	struct source *s = find_source(v->h, &guid);
+
+	if (!s && !(s = add_source(v->h, guid)))
+		return NULL;
+	if (s->match_id != match_id)
+		*s = (struct source){s->next, {guid, -1}, match_id};
+	s->is_listed = true;
+	v->source_count++;
 	return s;
 }
 
@@ -65,6 +96,7 @@ static void sweep_sources(struct apus_ctl_historical *h)
 			link = &s->next;
 		} else {
 			*link = s->next;
+			tdelete(&s->history.guid, &h->by_guid, compare_guids);
 			free(s);
 		}
 	}
@@ -93,7 +125,7 @@ static void survey_writer(struct survey *v, const struct apus_ctl_endpoint *writ
 {
 	struct apus_reader *r = v->h->reader;
 	const bool answers = apus_ctl_takes_questions(writer->participant);
-	struct source *s = list_source(v->h, writer->guid, match_id);
+	struct source *s = list_source(v, writer->guid, match_id);
 
 	v->h->has_had_source = true;
 	if (!s || !apus_dp_durable_survey(r, &s->history, answers) || !s->history.is_done)
@@ -102,7 +134,7 @@ static void survey_writer(struct survey *v, const struct apus_ctl_endpoint *writ
 
 static void survey_store(struct survey *v, const struct apus_ctl_participant *store)
 {
-	const struct source *s = list_source(v->h, apus_ctl_guid_of(store), 0);
+	const struct source *s = list_source(v, apus_ctl_guid_of(store), 0);
 
 	v->found.knows_store = true;
 	v->found.awaits_store |= !s || !s->history.is_done;
@@ -167,10 +199,18 @@ static void update(struct apus_ctl_historical *h, struct apus_mono now)
 	survey_sources(&v);
 	conclude(&v, now);
 	h->has_news = false;
+	h->news_due = apus_mono_add(now, v.source_count / GROUP_SOURCES * GROUP_WAIT_NS);
 	if (h->state != APUS_HISTORICAL_PENDING)
 		h->due.ns = INT64_MAX;
 	else if (v.asks)
 		h->due = apus_ctl_question_due(h->since, now);
+}
+
+static struct apus_mono survey_due(const struct apus_ctl_historical *h)
+{
+	const bool has_news = h->has_news || h->transitions != transitions_of(h->reader);
+
+	return has_news || apus_mono_before(h->due, h->news_due) ? h->news_due : h->due;
 }
 
 struct apus_mono apus_ctl_historical_poll(struct apus_participant *p, struct apus_mono now)
@@ -178,10 +218,9 @@ struct apus_mono apus_ctl_historical_poll(struct apus_participant *p, struct apu
 	struct apus_mono next = {INT64_MAX};
 
 	for (struct apus_ctl_historical *h = p->durability->historicals; h; h = h->next) {
-		if (h->has_news || !apus_mono_before(now, h->due) ||
-		    h->transitions != transitions_of(h->reader))
+		if (!apus_mono_before(now, survey_due(h)))
 			update(h, now);
-		next.ns = apus_seq_min(next.ns, h->due.ns);
+		next = apus_mono_min(next, survey_due(h));
 	}
 	return next;
 }
@@ -230,17 +269,15 @@ void apus_ctl_historical_answered(struct apus_reader *r, const struct apus_ctl_m
 {
 	const struct apus_ctl_question *q = &answer->question;
 	struct apus_ctl_historical *h = r->historical;
+	struct source *s = h && q->detail == h->additions ? find_source(h, &q->asked) : NULL;
 
-	for (struct source *s = h && q->detail == h->additions ? h->sources : NULL; s;
-	     s = s->next) {
-		if (is_settled(s) || !apus_guid_equal(&s->history.guid, &q->asked))
-			continue;
-		if (answer->bytes >= sizeof(s->history.shed))
-			memcpy(&s->history.shed, answer->attachment, sizeof(s->history.shed));
-		h->has_news |= q->step == APUS_CTL_ANSWERS && (!s->history.is_done || q->value > 0);
-		s->history.end = q->value;
-		s->history.is_done = q->step == APUS_CTL_ANSWERS;
-	}
+	if (!s || is_settled(s))
+		return;
+	if (answer->bytes >= sizeof(s->history.shed))
+		memcpy(&s->history.shed, answer->attachment, sizeof(s->history.shed));
+	h->has_news |= q->step == APUS_CTL_ANSWERS && (!s->history.is_done || q->value > 0);
+	s->history.end = q->value;
+	s->history.is_done = q->step == APUS_CTL_ANSWERS;
 }
 
 int apus_ctl_historical_follow(struct apus_reader *r)

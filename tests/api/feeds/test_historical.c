@@ -101,6 +101,34 @@ static void live_writers_end_the_wait(void **state)
 	}
 }
 
+/* So many that the reader collects their answers. Later writers take the places of some. */
+static void a_crowd_of_writers_ends_the_wait(void **state)
+{
+	enum { CROWD = 200 };
+
+	(void)state;
+	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
+		struct apus_writer *writers[CROWD];
+		struct apus_reader *r;
+
+		begin(route);
+		for (int i = 0; i < CROWD; i++)
+			writers[i] =
+				make_writer(APUS_TRANSIENT_LOCAL, 1, i == CROWD / 2 ? KEYS : 0);
+		r = make_reader((struct apus_reader_options){0});
+		route_match(&pair, NULL, 0, r, CROWD);
+		gets_values(r, KEYS, 1);
+		for (int i = 0; i < CROWD / 2; i++)
+			apus_writer_destroy(writers[i]);
+		route_match(&pair, NULL, 0, r, CROWD / 2);
+		for (int i = 0; i < CROWD / 2; i++)
+			make_writer(APUS_TRANSIENT_LOCAL, 2, i == CROWD / 4 ? KEYS : 0);
+		route_match(&pair, NULL, 0, r, CROWD);
+		gets_values(r, KEYS, 2);
+		route_close(&pair);
+	}
+}
+
 static void an_added_key_has_the_owners_value(void **state)
 {
 	(void)state;
@@ -258,6 +286,7 @@ int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(live_writers_end_the_wait),
+		cmocka_unit_test(a_crowd_of_writers_ends_the_wait),
 		cmocka_unit_test(an_added_key_has_the_owners_value),
 		cmocka_unit_test(waitsets_and_listeners_are_told),
 		cmocka_unit_test(a_store_ends_the_wait),
