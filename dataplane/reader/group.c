@@ -273,7 +273,7 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_s
 			    struct apus_mono now, void **users_out, uint32_t max)
 {
 	bool ordered = apus_dp_subscriber_is_ordered(g);
-	uint32_t count = 0;
+	uint32_t count = 0, ready_count = 0;
 	struct apus_dp_reader *r;
 
 	g->listed = *select;
@@ -285,7 +285,12 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_s
 		while (!apus_dp_reader_sweep(r, now))
 			continue;
 		r->group.head = apus_dp_history_peek(&r->inbox.history, select, APUS_DP_NONE, now);
+		if (head_of(r) && ready_count++ < max)
+			users_out[ready_count - 1] = r->config.user;
 	}
+	/* Without ordered access, the order matters only so that a short list starves no reader. */
+	if (!ordered && ready_count <= max)
+		return ready_count;
 	while (count < max && (r = first_of(g))) {
 		users_out[count++] = r->config.user;
 		if (ordered && g->frozen)

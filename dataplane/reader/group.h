@@ -66,7 +66,7 @@ void apus_dp_group_overtake(struct apus_dp_reader_state *s, apus_seq number, str
 /** A match ends: sets of its publisher that it has not passed can never be complete. */
 void apus_dp_group_unmatch(struct apus_dp_reader_state *state, struct apus_mono now);
 /** The readers that have something, as apus_subscriber_readers(); apus_dp_reader_config.user of each. Returns
- *  their number. O(samples listed * readers^2). */
+ *  their number. It visits every reader, and with ordered access or a full list does so again for each entry. */
 uint32_t apus_dp_group_list(struct apus_dp_subscriber *subscriber,
 			    const struct apus_dp_select *select, struct apus_mono now,
 			    void **users_out, uint32_t max);
