@@ -424,7 +424,7 @@ void apus_ctl_durability_check(struct apus_participant *p, const struct apus_wri
 	if (!needs_store(w) || p->durability->store_warned || next_store(w, NULL))
 		return;
 	apus_warn_once(&p->durability->store_warned,
-		       "writer \"%s\" is %s but finds no store, so its samples end with it; "
+		       "writer \"%s\" is %s but finds no store, so unstored samples end with it; "
 		       "run `apus store --db FILE` in this domain",
 		       w->topic,
 		       w->endpoint->record->qos.durability == APUS_TRANSIENT ? "TRANSIENT"

@@ -20,7 +20,7 @@ const char *apus_shm_reason_text(int reason)
 	case APUS_SHM_READERS:
 		return "the writer's slots are divided up among other readers (shm.readers)";
 	case APUS_SHM_MATCHES:
-		return "there are too many such matches already (shm.matches), or peers of one worker";
+		return "there are too many such matches already (shm.matches, vm.max_map_count), or peers of one worker";
 	case APUS_SHM_SIZE: return "what would be shared is too large";
 	case APUS_SHM_MEMORY: return "one side has no memory or no file descriptor for it";
 	case APUS_SHM_SILENT: return "the writer has offered nothing in time";
@@ -38,7 +38,8 @@ const char *apus_ctl_shm_remedy(int reason)
 	case APUS_SHM_DIRECTORY:
 	case APUS_SHM_UNREACHABLE: return "--set shm.directory=PATH   # the same in both processes";
 	case APUS_SHM_READERS: return "--set shm.readers=N   # more, in the writer's process";
-	case APUS_SHM_MATCHES: return "--set shm.matches=N   # more, in both processes";
+	case APUS_SHM_MATCHES:
+		return "sysctl vm.max_map_count   # raise it, or shm.matches in both processes if that is set";
 	case APUS_SHM_MEMORY:
 		return "prlimit --pid PID   # of both; raise NOFILE, AS, FSIZE, vm.max_map_count or memory.budget_mib";
 	default: return "apus shm ls   # shows both sides";

@@ -61,10 +61,17 @@ int apus_dp_port_bind_pair(uint16_t family, bool loopback_only, struct apus_dp_p
 	return claim->user_fd;
 }
 
-/* Two separate sentences, because the remedy differs. */
 static int refuse(int error, uint32_t domain_id, uint32_t first_idx, uint32_t last_idx, char *why,
 		  size_t why_bytes)
 {
+	if (error == -EADDRINUSE && first_idx == last_idx) {
+		snprintf(
+			why, why_bytes,
+			"domain %u: the ports of participant index %u are taken; end the program that has them, "
+			"or change participant.index",
+			domain_id, first_idx);
+		return APUS_EADDRINUSE;
+	}
 	if (error == -EADDRINUSE) {
 		snprintf(why, why_bytes,
 			 "domain %u: the ports of participant index %u to %u are all taken",

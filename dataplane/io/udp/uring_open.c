@@ -162,14 +162,15 @@ static uint32_t power_of_two(uint32_t n)
 }
 
 /* The kernel has no probe for multishot receives. They came with SEND_ZC, in Linux 6.0. */
-static bool has_multishot_receive(struct io_uring *ring)
+static bool lacks_multishot_receive(struct io_uring *ring)
 {
 	struct io_uring_probe *probe = io_uring_get_probe_ring(ring);
-	const bool has = probe && io_uring_opcode_supported(probe, IORING_OP_SEND_ZC);
+	/* If the system refuses the probe, it also refuses the next registration, and says why. */
+	const bool lacks = probe && !io_uring_opcode_supported(probe, IORING_OP_SEND_ZC);
 
 	if (probe)
 		io_uring_free_probe(probe);
-	return has;
+	return lacks;
 }
 
 /* Lets the kernel's thread poll the NIC. liburing 2.3 knows neither the request nor its struct. */
@@ -222,7 +223,7 @@ static int make(struct apus_dp_udp *u, struct apus_dp_uring *r, const char **cau
 	/* A child would keep the sockets open through the ring. */
 	(void)io_uring_ring_dontfork(&r->ring);
 	(void)apus_close_on_fork(r->ring.ring_fd);
-	if (!has_multishot_receive(&r->ring)) {
+	if (lacks_multishot_receive(&r->ring)) {
 		*cause = "multishot receives need Linux 6.0";
 		return -EINVAL;
 	}
@@ -313,8 +314,7 @@ int apus_dp_uring_attach(struct apus_dp_udp *u, char *why, size_t why_bytes)
 	if (!a.cause)
 		a.cause = cause_of(-a.result);
 	if (core >= 0)
-		snprintf(why, why_bytes, "io_uring with a kernel thread on core %d: %s", core,
-			 a.cause);
+		snprintf(why, why_bytes, "io_uring with uring.sqpoll = %d: %s", core, a.cause);
 	else
 		snprintf(why, why_bytes, "io_uring: %s", a.cause);
 	return a.result == -ENOMEM ? APUS_ENOMEM : APUS_ENOTSUP;

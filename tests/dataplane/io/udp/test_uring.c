@@ -379,12 +379,29 @@ static int refuse_by_sysctl(void)
 		 pretend_sysctl("2\n") && says(EPERM, "kernel.io_uring_disabled"));
 }
 
+static int refuse_registrations(void)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_register, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+	};
+	const struct sock_fprog program = {sizeof(code) / sizeof(*code), code};
+
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+	    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0)
+		return 77;
+	return !says(0, "seccomp");
+}
+
 static void a_refusal_names_its_cause(void **state)
 {
 	(void)state;
 	assert_true(says(ENOSYS, "built without"));
 	assert_true(says(EINVAL, "Linux 6.1"));
 	assert_true(says(EACCES, "SELinux"));
+	passes_in_a_child(refuse_registrations);
 	passes_in_a_child(refuse_by_sysctl);
 }
 
