@@ -271,7 +271,7 @@ OTHER_USER = ("setpriv", "--reuid", "12345", "--regid", "12345", "--clear-groups
 DIRECTORIES = "the processes meet others in different directories (shm.directory, or mounts)"
 USERS = "the processes belong to different users"
 READERS = "the writer's slots are divided up among other readers (shm.readers)"
-MATCHES = "there are too many such matches already (shm.matches, vm.max_map_count), or peers of one worker"
+MATCHES = "there are too many such matches already (shm.matches), or peers of one worker"
 
 
 def _stays_off(name, why, counter, wrap=(), elsewhere=False, settings=()):

@@ -20,7 +20,7 @@ const char *apus_shm_reason_text(int reason)
 	case APUS_SHM_READERS:
 		return "the writer's slots are divided up among other readers (shm.readers)";
 	case APUS_SHM_MATCHES:
-		return "there are too many such matches already (shm.matches, vm.max_map_count), or peers of one worker";
+		return "there are too many such matches already (shm.matches), or peers of one worker";
 	case APUS_SHM_SIZE: return "what would be shared is too large";
 	case APUS_SHM_MEMORY: return "one side has no memory or no file descriptor for it";
 	case APUS_SHM_SILENT: return "the writer has offered nothing in time";

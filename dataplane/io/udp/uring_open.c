@@ -314,7 +314,8 @@ int apus_dp_uring_attach(struct apus_dp_udp *u, char *why, size_t why_bytes)
 	if (!a.cause)
 		a.cause = cause_of(-a.result);
 	if (core >= 0)
-		snprintf(why, why_bytes, "io_uring with uring.sqpoll = %d: %s", core, a.cause);
+		snprintf(why, why_bytes, "io_uring's thread on core %d (uring.sqpoll): %s", core,
+			 a.cause);
 	else
 		snprintf(why, why_bytes, "io_uring: %s", a.cause);
 	return a.result == -ENOMEM ? APUS_ENOMEM : APUS_ENOTSUP;
