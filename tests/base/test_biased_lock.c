@@ -8,15 +8,13 @@
 #include "base/biased_lock.h"
 #include "base/clock.h"
 #include "base/thread.h"
+#include "tests/seccomp.h"
 
 #include <errno.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -324,23 +322,9 @@ static void a_child_has_an_ordinary_lock(void **state)
 	assert_false(apus_biased_lock_is_free(&lock));
 }
 
-static bool forbid_membarrier(void)
-{
-	struct sock_filter steps[] = {
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_membarrier, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
-	};
-	const struct sock_fprog program = {APUS_ARRAY_LENGTH(steps), steps};
-
-	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-	       prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
-}
-
 static int refused_from_the_start(void)
 {
-	if (!forbid_membarrier())
+	if (!refuse_system_call(SYS_membarrier))
 		return 77;
 	apus_biased_locks_enable();
 	return earn();
@@ -350,7 +334,7 @@ static int refused_later(void)
 {
 	int rc;
 
-	if (!earn() || !forbid_membarrier())
+	if (!earn() || !refuse_system_call(SYS_membarrier))
 		return 77;
 	rc = hand_over();
 	lock.doublings = 0;

@@ -8,6 +8,7 @@
 #include "tests/dataplane/io/transport_util.h"
 
 #include "dataplane/io/members.h"
+#include "tests/seccomp.h"
 
 #include <errno.h>
 #include <linux/filter.h>
@@ -287,20 +288,6 @@ static int in_child(int (*check)(void))
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 255;
 }
 
-static bool refuse_io_uring(void)
-{
-	struct sock_filter code[] = {
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_setup, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
-	};
-	struct sock_fprog program = {APUS_ARRAY_LENGTH(code), code};
-
-	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-	       prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
-}
-
 #define SKIP 77
 
 /* In a child cmocka's assertions would carry on in the parent's place: say where, and fail. */
@@ -320,7 +307,7 @@ static int falls_back(void)
 	struct apus_dp_tx tx;
 	struct apus_dp_rx rx;
 
-	if (!refuse_io_uring())
+	if (!refuse_system_call(SYS_io_uring_setup))
 		return SKIP;
 	home_config(APUS_DP_QUEUE_AUTO, &config);
 	CHECK(apus_dp_queue_open(&config, why, sizeof(why), &a) == 0);

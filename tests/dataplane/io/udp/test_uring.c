@@ -6,6 +6,7 @@
  * Exit 77 where the kernel refuses io_uring.
  */
 #include "tests/dataplane/io/transport_util.h"
+#include "tests/seccomp.h"
 
 #include <errno.h>
 #include <liburing.h>
@@ -381,18 +382,7 @@ static int refuse_by_sysctl(void)
 
 static int refuse_registrations(void)
 {
-	struct sock_filter code[] = {
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_register, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
-	};
-	const struct sock_fprog program = {sizeof(code) / sizeof(*code), code};
-
-	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
-	    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0)
-		return 77;
-	return !says(0, "seccomp");
+	return refuse_system_call(SYS_io_uring_register) ? !says(0, "seccomp") : 77;
 }
 
 static void a_refusal_names_its_cause(void **state)
