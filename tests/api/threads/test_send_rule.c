@@ -19,6 +19,8 @@ static struct apus_writer *writer;
 static struct apus_reader *reader;
 static struct apus_dp_worker *worker;
 static uint32_t written;
+static const struct apus_dp_queue_ops *real_ops;
+static uint64_t sample_sends;
 
 #define CALL(name) .call = APUS_DP_PACK_##name, .send_ns = SEND_NS
 
@@ -87,9 +89,22 @@ static void pauses_lower_the_load(void **state)
 				 rows[i][2]);
 }
 
+/* Only a datagram with samples has a timestamp. */
+static int count_and_send(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
+{
+	bool has_samples = false;
+
+	for (uint32_t i = 0; i < worker->out.count; i++)
+		has_samples |= worker->out.waiting[i].timestamp.ns != APUS_WALL_NONE.ns;
+	sample_sends += has_samples;
+	return real_ops->tx(queue, tx, n);
+}
+
 /* The participant's lock keeps its control thread from sending. */
 static void open_loop(const char *send_thread)
 {
+	static struct apus_dp_queue_ops counting_ops;
+
 	route_open(&p, ROUTE_UDP, 11, (const char *const[]){"send.thread", send_thread, NULL});
 	writer = tick_writer(&p, "Rule", false);
 	reader = tick_reader(&p, "Rule", false, 0);
@@ -98,6 +113,10 @@ static void open_loop(const char *send_thread)
 	worker = writer->worker;
 	written = 0;
 	pthread_mutex_lock(&p.w->lock);
+	real_ops = worker->config.queue->ops;
+	counting_ops = *real_ops;
+	counting_ops.tx = count_and_send;
+	worker->config.queue->ops = &counting_ops;
 }
 
 static int close_loop(void **state)
@@ -108,6 +127,7 @@ static int close_loop(void **state)
 	(void)state;
 	worker->poller = (struct apus_dp_poller){0};
 	worker->pack.send_ns = 0;
+	worker->config.queue->ops = real_ops;
 	pthread_mutex_unlock(&p.w->lock);
 	for (uint32_t next = 0; next < written; route_poll(&p)) {
 		assert_true(route_now() < end);
@@ -127,7 +147,7 @@ static void hurry(void)
 	worker->pack.send_ns = 60 * SEC;
 }
 
-/* Both return the number of sends. */
+/* Returns the number of sends. */
 static uint64_t write_tick(bool is_lone)
 {
 	const uint64_t before = worker->out.bursts;
@@ -138,13 +158,14 @@ static uint64_t write_tick(bool is_lone)
 	return worker->out.bursts - before;
 }
 
+/* Returns the number of sends with samples. Whether a timer also sends a HEARTBEAT depends on real times. */
 static uint64_t poll_once(void)
 {
-	const uint64_t before = worker->out.bursts;
+	const uint64_t before = sample_sends;
 
 	hurry();
 	assert_true(apus_worker_poll(p.w, 0) >= 0);
-	return worker->out.bursts - before;
+	return sample_sends - before;
 }
 
 static void a_burst_takes_two_sends(void **state)
