@@ -4,6 +4,7 @@ dataplane_sources += files(
   'congestion/estimator.c',
   'congestion/policer.c',
   'congestion/window.c',
+  'ecn.c',
   'flights.c',
   'merge.c',
   'mirror.c',

@@ -171,6 +171,7 @@ struct apus_dp_tx {
 	struct apus_dp_addr to;
 	int16_t interface_idx; /* multicast: index in config.interfaces, -1: the first */
 	uint8_t iov_count;     /* 1…APUS_DP_IOV_MAX */
+	bool is_ecn_capable;   /* see flow/ecn.h; only the kernel's sockets heed it */
 	struct iovec iov[APUS_DP_IOV_MAX];
 	/* Read only if there are two or three parts: of the slot in which the second lies, or
 	 * NULL. */

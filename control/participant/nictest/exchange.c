@@ -67,7 +67,7 @@ static void transmit(struct apus_nt *t, struct apus_dp_queue *q, struct apus_dp_
 	const uint32_t bytes =
 		p->request_bytes > APUS_NT_HEADER_BYTES ? p->request_bytes : APUS_NT_HEADER_BYTES;
 	uint32_t words[WORDS] = {MAGIC, id, p->reply_bytes, p->group};
-	struct apus_dp_tx tx = {to, -1, 1, {{t->datagram, bytes}}};
+	struct apus_dp_tx tx = {to, -1, 1, .iov = {{t->datagram, bytes}}};
 
 	memcpy(&words[W_STATUS], &t->own, sizeof(t->own));
 	words[W_HASH] = hash_of(words);

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Best-effort samples are ECN-capable on every way through the kernel, and other traffic is not.
+
+Method: a capture shows the ECN field of each datagram to the subscriber. tests/card shows that fq_codel heeds it.
+"""
+
+import functools
+import os
+
+from cases_security import Keystore
+from cases_worker import Behind
+from lib import capture
+from lib.runner import case, equal, expect
+from lib.world import World
+
+NOT_ECT, ECT_0 = "0", "2"
+DISCOVERY_PORT, DATA_PORT = "7410", "7411"
+
+
+def stream(wanted, options=lambda world: (), reader="apus", reliable=False, secure=False, ipv6=False):
+    with World(two_hosts=True, ipv6=ipv6) as world:
+        use = Keystore(world).use if secure else lambda name: world
+        path = world.capture(host="b")
+        both = ("--set", "shm=off") + (("--set", "transport.ipv6=on") if ipv6 else ())
+        sub = use("b").sub(reader, "Square", count=20, timeout=60, reliable=reliable,
+                           extra=both if reader == "apus" else ())
+        use("a").pub("apus", "Square", count=6000, matched=1, keep_all=True, rate=100, reliable=reliable,
+                     extra=(*options(world), *both))
+        expect(len(sub.finish()) >= 20, "too few samples")
+        world.stop_captures()
+        fields = ["ipv6.tclass.ecn" if ipv6 else "ip.dsfield.ecn", "udp.dstport"]
+        source = f"{'ipv6' if ipv6 else 'ip'}.src == {world.interface['a']}"
+        # Only the datagrams of samples have an INFO_TS or, when they are encrypted, an SRTPS_PREFIX.
+        seen = capture.tshark_fields(path, f"{source} && (rtps.sm.id == 0x09 || rtps.sm.id == 0x33)", fields)
+        if reader == "apus":
+            equal(next(ecn for ecn, port in seen if port == DATA_PORT), wanted, "ECN of the first sample")
+            equal({ecn for ecn, port in seen if port == DISCOVERY_PORT}, {NOT_ECT}, "ECN of discovery")
+        count = sum(ecn == ECT_0 for ecn, _ in seen)
+        expect(count >= 20 if wanted == ECT_0 else count == 0, f"{count} datagrams are ECN-capable")
+
+
+def add(name, *words, **keywords):
+    case("ecn/" + name, extended=name != "sockets")(functools.partial(stream, *words, **keywords))
+
+
+add("sockets", ECT_0)
+add("ipv6", ECT_0, ipv6=True)
+add("sqpoll", ECT_0, lambda world: ("--set", "transport=io_uring",
+                                    "--set", f"uring.sqpoll={min(os.sched_getaffinity(0))}"))
+add("daemon", ECT_0, lambda world: Behind(world).extra)
+add("secure", ECT_0, secure=True)
+add("to-cyclone", ECT_0, reader="cyclone")
+add("to-fastdds", ECT_0, reader="fastdds")
+add("reliable", NOT_ECT, reliable=True)
+add("off", NOT_ECT, lambda world: ("--set", "send.ecn=off"))
