@@ -173,7 +173,8 @@ struct apus_dp_late {
 /** Work in slices; sweep.c. */
 struct apus_dp_sweep {
 	uint32_t untested; /* entries below this index may not have met the present filter */
-	uint32_t next_instance, event_count; /* of the present pass */
+	uint32_t next_bit, event_count; /* of the present pass over `unswept` */
+	uint32_t steps;                 /* running total of the work on instances */
 };
 
 /** Admits the changes whose related identity has one of the GUIDs, or that `correlate` accepts. */
@@ -233,7 +234,7 @@ static inline bool apus_dp_inbox_is_unwatched(const struct apus_dp_inbox *inbox,
 	       apus_dp_predicate_eval(inbox->watch_list, key, key_bytes) == APUS_DP_REJECT;
 }
 
-/** Queues a change for all instances, and begins to sweep them. */
+/** Queues a change, and begins to sweep the instances that it concerns. */
 void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event);
 /** Runs a slice of what filter changes and departures have left to do. */
 void apus_dp_inbox_sweep(struct apus_dp_inbox *inbox);

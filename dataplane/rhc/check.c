@@ -87,7 +87,7 @@ static void check_instance(const struct apus_dp_history *h, const struct apus_dp
 	apus_invariant(apus_dp_instance_is_in(i, APUS_DP_IDLE) ==
 		       (i->first == NONE && i->pins == 0 &&
 			(i->writers == 0 || i->state == APUS_STATE_DISPOSED)));
-	apus_invariant((uint8_t)(t->epoch - i->epoch) <= t->event_count);
+	apus_invariant((uint8_t)(t->epoch - i->epoch) < APUS_DP_EVENTS_MAX + t->event_count);
 	apus_invariant(!h->is_indexed || (t->occupied[own / 64] >> own % 64 & 1) == (prev != NONE));
 	apus_invariant(apus_dp_instances_find(t, apus_dp_instances_key(t, i), i->key_bytes) == i);
 }

@@ -326,7 +326,9 @@ void apus_dp_history_purge(struct apus_dp_history *h, struct apus_mono now)
 			if (!apus_dp_history_is_purge_due(h, i))
 				break;
 			/* A departure that the instance has yet to have may decide whether it is dropped. */
-			h->is_purging |= steps++ == APUS_DP_SLICE || i->epoch != h->instances.epoch;
+			h->is_purging |=
+				steps++ == APUS_DP_SLICE ||
+				(h->instances.event_count && i->epoch != h->instances.epoch);
 			if (h->is_purging)
 				return;
 			apus_dp_history_purge_instance(h, i);

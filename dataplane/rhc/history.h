@@ -408,7 +408,7 @@ void apus_dp_history_purge_instance(struct apus_dp_history *h, struct apus_dp_in
 void apus_dp_history_reset_instance(struct apus_dp_history *h, struct apus_dp_instance *i,
 				    struct apus_mono now);
 
-/** True if work in slices has yet to reach the instance; see sweep.c. */
+/** True if the instance may have missed some of the work in slices; see sweep.c. */
 static inline bool apus_dp_history_is_stale(const struct apus_dp_history *h,
 					    const struct apus_dp_instance *i)
 {

@@ -127,6 +127,7 @@ static void resize(struct apus_dp_instances *t, uint32_t n, uint32_t key_bytes,
 		APUS_DP_ARRAY(t->cold, n, used),
 		APUS_DP_DEADLINE_ARRAYS(&t->deadlines, n, used),
 		APUS_DP_ARRAY(t->occupied, (n + 63) / 64, (used + 63) / 64),
+		APUS_DP_ARRAY(t->unswept, footprint_words(n), footprint_words(used)),
 		APUS_DP_ARRAY(t->events, apus_dp_instances_event_room(n), t->event_count),
 		{&t->hashes, n, t->form_count * sizeof(*t->hashes), used, 0},
 	};

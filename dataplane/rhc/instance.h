@@ -46,7 +46,7 @@ struct apus_dp_instance {
 	uint32_t sample_count;  /* its entries with data */
 	uint32_t pins;          /* loans and waiting samples that need the instance */
 	uint32_t writers;       /* those that are registered */
-	uint32_t epoch : 8;     /* the events that it has had; sweep.c */
+	uint32_t epoch : 8;     /* the table's, when it was last current; sweep.c */
 	uint32_t selected : 24; /* its entries in the present access; walk.h */
 };
 static_assert(sizeof(struct apus_dp_instance) == APUS_LINE_BYTES, "a line of the key table");
@@ -77,7 +77,7 @@ struct apus_dp_instance_cold {
 	apus_seq floor_seq;
 };
 
-/** A change that concerns all instances; sweep.c. */
+/** A change that concerns many instances; sweep.c. */
 struct apus_dp_event {
 	enum {
 		APUS_DP_EVENT_DEPARTURE,
@@ -121,12 +121,13 @@ struct apus_dp_instances {
 	struct apus_dp_deadlines deadlines;
 	struct apus_dp_instances_options options;
 	struct apus_dp_instance_cold *cold;
-	struct apus_dp_event *events;    /* that some instance has not had, oldest first */
+	struct apus_dp_event *events;    /* that a sweep has yet to finish, oldest first */
 	struct apus_dp_hash by_key_hash; /* has form_count items for each instance */
 	uint32_t *hashes;                /* of those items; 0: free */
 	uint64_t *more_writers; /* a bit for each match slot, in more_words for each instance */
 	uint64_t *occupied;     /* bit for each instance that has entries; state_index.c keeps it */
 	uint64_t *footprints;   /* see apus_dp_instances_footprint() */
+	uint64_t *unswept;      /* as one footprint: the instances that a sweep has to visit */
 	uint32_t more_words, form_count;
 	struct apus_dp_instance_list {
 		uint32_t first, last, count; /* the ends are valid unless count is 0 */
@@ -134,10 +135,14 @@ struct apus_dp_instances {
 	struct apus_dp_block block, writer_block;
 };
 
+/** The most events that wait. A sweep also visits each instance once in so many events, so an
+ *  instance lags by fewer than the 256 events that its epoch can count. */
+#define APUS_DP_EVENTS_MAX 128
+
 /** The length of `events`. A small table is swept at once. */
 static inline uint32_t apus_dp_instances_event_room(uint32_t capacity)
 {
-	return capacity > APUS_DP_SLICE ? UINT8_MAX : 1;
+	return capacity > APUS_DP_SLICE ? APUS_DP_EVENTS_MAX : 1;
 }
 
 /** Lays the table out in `arena`. Returns false if the options are out of range. */

@@ -6,10 +6,14 @@
  * it has had, and each entry records its filter generation. A sweep brings them up to date in the
  * background. A sample or an access does that at once for what it touches, and so sees no old state.
  *
- * A departure skips the queue if the writer's footprint (instance.h) fits into a slice.
+ * For a departure, the sweep visits only the writer's footprint (instance.h). The other instances lag
+ * behind by an event that cannot change them. A footprint that fits into a slice skips the queue.
  */
 #include "base/invariant.h"
 #include "dataplane/rhc/steps.h"
+
+/* So many tests of whether an event concerns an instance count as one step of a slice. */
+#define TESTS_PER_STEP 16
 
 /* An instance that a loan pins keeps its place, and gives it up to the next new key after that. */
 static void forget_if_unwatched(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
@@ -51,16 +55,32 @@ static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 	}
 }
 
+/* False if the event is the departure of a writer that has nothing in the instance. */
+static bool concerns(const struct apus_dp_instances *t, const struct apus_dp_instance *i,
+		     const struct apus_dp_event *event)
+{
+	return event->kind != APUS_DP_EVENT_DEPARTURE || i->pins || i->owner == event->slot ||
+	       (i->writers && apus_dp_instances_is_registered(t, i, event->slot));
+}
+
 /* Applies the events that the instance has missed, and then `last` (may be NULL). */
 static struct apus_dp_instance *refresh(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 					const struct apus_dp_event *last)
 {
 	const struct apus_dp_instances *t = &inbox->history.instances;
-	uint8_t missed = (uint8_t)(t->epoch - i->epoch);
+	const struct apus_dp_event *const end = t->events + t->event_count;
+	const uint32_t missed =
+		(uint32_t)apus_seq_min((uint8_t)(t->epoch - i->epoch), t->event_count);
+	uint32_t applied = 0;
 
-	apus_invariant(missed <= t->event_count);
-	for (i->epoch = t->epoch; missed && i->handle; missed--)
-		apply(inbox, i, &t->events[t->event_count - missed]);
+	i->epoch = t->epoch;
+	for (const struct apus_dp_event *event = end - missed; event < end && i->handle; event++) {
+		if (concerns(t, i, event)) {
+			apply(inbox, i, event);
+			applied++;
+		}
+	}
+	inbox->sweep.steps += applied + !applied + missed / TESTS_PER_STEP;
 	if (i->handle && last)
 		apply(inbox, i, last);
 	if (i->handle && apus_dp_history_is_purge_due(&inbox->history, i))
@@ -124,11 +144,25 @@ void apus_dp_inbox_refresh_entry(struct apus_dp_inbox *inbox, uint32_t idx)
 	(void)apus_dp_inbox_refresh(inbox, i);
 }
 
+/* Refreshes the instances of one bit of a footprint. `last` is as for refresh(). */
+static void refresh_bit(struct apus_dp_inbox *inbox, uint32_t bit, const struct apus_dp_event *last)
+{
+	struct apus_dp_instances *t = &inbox->history.instances;
+	const uint32_t from = bit * APUS_DP_FOOTPRINT_BIT;
+
+	for (uint32_t idx = from; idx < from + APUS_DP_FOOTPRINT_BIT && idx < t->keys.used; idx++)
+		if (t->items[idx].handle)
+			(void)refresh(inbox, &t->items[idx], last);
+		else
+			inbox->sweep.steps++;
+}
+
 void apus_dp_inbox_sweep(struct apus_dp_inbox *inbox)
 {
 	struct apus_dp_instances *t = &inbox->history.instances;
 	struct apus_dp_sweep *s = &inbox->sweep;
-	const uint32_t slice = apus_dp_inbox_slice(inbox);
+	const uint32_t slice = apus_dp_inbox_slice(inbox), began = s->steps;
+	const uint32_t end = (t->keys.used + APUS_DP_FOOTPRINT_BIT - 1) / APUS_DP_FOOTPRINT_BIT;
 
 	/* Pruning comes first, because it makes the room for restored values. */
 	for (uint32_t steps = 0; s->untested && steps < APUS_DP_SLICE; steps++, s->untested--)
@@ -136,18 +170,28 @@ void apus_dp_inbox_sweep(struct apus_dp_inbox *inbox)
 	if (s->untested || !t->event_count)
 		return;
 	/* A pass ends the events that were in the queue when it began. */
-	if (s->next_instance == 0)
+	if (s->next_bit == 0)
 		s->event_count = t->event_count;
-	for (uint32_t steps = 0; s->next_instance < t->keys.used; s->next_instance++) {
-		if (steps >= slice)
+	while ((s->next_bit = apus_dp_find_bit(t->unswept, s->next_bit, end, true)) < end) {
+		if (s->steps - began >= slice)
 			return;
-		steps += t->event_count;
-		if (t->items[s->next_instance].handle)
-			(void)apus_dp_inbox_refresh(inbox, &t->items[s->next_instance]);
+		t->unswept[s->next_bit / 64] &= ~(UINT64_C(1) << s->next_bit % 64);
+		refresh_bit(inbox, s->next_bit++, NULL);
 	}
-	s->next_instance = 0;
+	s->next_bit = 0;
 	t->event_count -= s->event_count;
 	memmove(t->events, t->events + s->event_count, t->event_count * sizeof(*t->events));
+}
+
+/* Returns the word of a writer's footprint that has the instance `idx`, and clears that word. */
+static uint64_t take_footprint(struct apus_dp_instances *t, uint32_t slot, uint32_t idx)
+{
+	uint64_t *word = apus_dp_instances_footprint(t, slot, idx);
+	const uint64_t bits = *word;
+
+	if (bits) /* an untouched page stays so */
+		*word = 0;
+	return bits;
 }
 
 void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event)
@@ -158,6 +202,14 @@ void apus_dp_inbox_post(struct apus_dp_inbox *inbox, struct apus_dp_event event)
 		apus_dp_inbox_sweep(inbox);
 	t->events[t->event_count++] = event;
 	t->epoch++;
+	for (uint32_t idx = 0, k = 0; idx < t->keys.used; idx += APUS_DP_FOOTPRINT_WORD, k++) {
+		if (event.kind == APUS_DP_EVENT_DEPARTURE)
+			t->unswept[k] |= take_footprint(t, event.slot, idx);
+		/* Each word has its turn, which bounds the lag; see APUS_DP_EVENTS_MAX. */
+		if (event.kind != APUS_DP_EVENT_DEPARTURE ||
+		    k % APUS_DP_EVENTS_MAX == t->epoch % APUS_DP_EVENTS_MAX)
+			t->unswept[k] = UINT64_MAX;
+	}
 	if (t->event_count == 1)
 		apus_dp_inbox_sweep(inbox);
 }
@@ -173,38 +225,19 @@ static uint32_t footprint_size(const struct apus_dp_instances *t, uint32_t slot)
 	return bit_count * APUS_DP_FOOTPRINT_BIT;
 }
 
-/* Applies a departure to the instances of one word of a footprint, which begins at `first`. */
-static void apply_to_word(struct apus_dp_inbox *inbox, const struct apus_dp_event *event,
-			  uint32_t first, uint64_t word)
-{
-	struct apus_dp_instances *t = &inbox->history.instances;
-
-	for (; word; word &= word - 1) {
-		const uint32_t from =
-			first + (uint32_t)__builtin_ctzll(word) * APUS_DP_FOOTPRINT_BIT;
-
-		for (uint32_t idx = from; idx < from + APUS_DP_FOOTPRINT_BIT && idx < t->keys.used;
-		     idx++)
-			if (t->items[idx].handle)
-				(void)refresh(inbox, &t->items[idx], event);
-	}
-}
-
 void apus_dp_inbox_depart(struct apus_dp_inbox *inbox, struct apus_dp_event event)
 {
 	struct apus_dp_instances *t = &inbox->history.instances;
-	const bool is_posted =
-		inbox->sweep.untested || footprint_size(t, event.slot) > apus_dp_inbox_slice(inbox);
 
-	for (uint32_t idx = 0; idx < t->keys.used; idx += APUS_DP_FOOTPRINT_WORD) {
-		uint64_t *word = apus_dp_instances_footprint(t, event.slot, idx);
-
-		if (!is_posted)
-			apply_to_word(inbox, &event, idx, *word);
-		*word = 0;
-	}
-	if (is_posted)
+	if (inbox->sweep.untested || footprint_size(t, event.slot) > apus_dp_inbox_slice(inbox)) {
 		apus_dp_inbox_post(inbox, event);
+		return;
+	}
+	for (uint32_t idx = 0; idx < t->keys.used; idx += APUS_DP_FOOTPRINT_WORD)
+		for (uint64_t bits = take_footprint(t, event.slot, idx); bits; bits &= bits - 1)
+			refresh_bit(inbox,
+				    idx / APUS_DP_FOOTPRINT_BIT + (uint32_t)__builtin_ctzll(bits),
+				    &event);
 }
 
 void apus_dp_inbox_set_filter(struct apus_dp_inbox *inbox, apus_dp_filter_fn *filter,

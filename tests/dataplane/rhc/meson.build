@@ -6,6 +6,7 @@ foreach name : [
   'history_order',
   'instance',
   'status_model',
+  'sweep',
 ]
   test('dataplane-rhc-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), suite: 'unit')
