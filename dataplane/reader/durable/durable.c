@@ -19,6 +19,7 @@ void apus_dp_durable_match(struct apus_dp_reader_state *s, const struct apus_dp_
 		d->lease_ns = m->lease_ns;
 		d->asserted_at = d->asserted_at.ns ? d->asserted_at : now;
 	}
+	d->is_refreshed = true;
 	d->expires = m->lifespan_ns != APUS_INFINITE_NS;
 	if (d->is_on || r->defers_acks || (r->config.sink && !r->durable.is_recorder))
 		return;
@@ -39,12 +40,19 @@ void apus_dp_durable_match(struct apus_dp_reader_state *s, const struct apus_dp_
 /* The writers of a stream are one owner, with the strength of the strongest. */
 static void share_strength(struct apus_dp_reader *r, const struct apus_dp_reader_state *s)
 {
+	const struct apus_guid *stream = &s->durable.source.offered.guid;
 	struct apus_dp_peer *peers = r->inbox.peers.peers;
+	int32_t strength = INT32_MIN;
 
 	APUS_DP_EACH_WRITER (other, r)
-		if (apus_dp_writes_origin(other, &s->durable.source.offered.guid) &&
-		    peers[other->slot].strength < peers[s->slot].strength)
-			peers[other->slot].strength = peers[s->slot].strength;
+		if (apus_dp_writes_origin(other, stream) && peers[other->slot].strength > strength)
+			strength = peers[other->slot].strength;
+	APUS_DP_EACH_WRITER (other, r) {
+		if (apus_dp_writes_origin(other, stream)) {
+			peers[other->slot].strength = strength;
+			other->durable.is_refreshed = false;
+		}
+	}
 }
 
 void apus_dp_durable_adopt(struct apus_dp_reader *r, struct apus_mono now)
@@ -56,7 +64,8 @@ void apus_dp_durable_adopt(struct apus_dp_reader *r, struct apus_mono now)
 	APUS_DP_EACH_WRITER (s, r) {
 		r->durable.counts_holes &= r->durable.resumes || s->durable.is_feed ||
 					   (s->durable.is_stream && !s->replaces);
-		if (s->durable.is_stream && !r->config.sink && r->inbox.options.exclusive)
+		if (s->durable.is_stream && s->durable.is_refreshed && !r->config.sink &&
+		    r->inbox.options.exclusive)
 			share_strength(r, s);
 	}
 	apus_dp_resume_retry_at(r->durable.resume, now);

@@ -59,6 +59,7 @@ struct apus_dp_durable_match {
 	bool is_feed;
 	bool is_log;        /* a feed that answers requests */
 	bool is_stream;     /* a live writer of a stream */
+	bool is_refreshed;  /* by the present snapshot, so it has its own strength again */
 	bool repeats;       /* see APUS_FEED_REPEATS */
 	bool owes_values;   /* of the keys on the reader's watch list */
 	bool owes_answer;   /* this writer has yet to tell `shed` */

@@ -210,6 +210,28 @@ static void the_writers_are_one_owner(void **state)
 	end(0);
 }
 
+/* Only the strength of the stream can keep the plain writer from the instance. */
+static void a_later_writer_shares_and_raises_the_strength(void **)
+{
+	static const struct {
+		int32_t joiner, plain;
+	} cases[] = {{2, 5}, {20, 15}};
+
+	for (size_t k = 0; k < sizeof(cases) / sizeof(*cases); k++) {
+		struct apus_writer *plain, *joiner;
+
+		begin(ROUTE_SAME, APUS_KEEP_ALL, NULL);
+		plain = make_writer(NULL, cases[k].plain, APUS_KEEP_ALL);
+		joiner = make_writer("day", cases[k].joiner, APUS_KEEP_ALL);
+		put(joiner, 1, 1, 1);
+		put(standby, 2, 2, 2);
+		expect(1, 2);
+		assert_int_equal(apus_write(plain, &(struct tick){1, 77}), 0);
+		assert_int_equal(apus_write(plain, &(struct tick){2, 77}), 0);
+		end(0);
+	}
+}
+
 static void mistakes_are_refused(void **state)
 {
 	struct apus_writer_options options = {sizeof(options), "Other", &tick_types[1],
@@ -244,6 +266,7 @@ int main(void)
 		cmocka_unit_test(both_sides_report_reused_numbers),
 		cmocka_unit_test(keep_last_compares_for_each_instance),
 		cmocka_unit_test(the_writers_are_one_owner),
+		cmocka_unit_test(a_later_writer_shares_and_raises_the_strength),
 		cmocka_unit_test(mistakes_are_refused),
 	};
 
