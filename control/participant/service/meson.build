@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'create.c',
+  'pending.c',
   'replier.c',
   'requester.c',
   'service.c',

@@ -12,6 +12,7 @@
  */
 #include "base/shared/cancel.h"
 #include "base/error.h"
+#include "control/participant/service/pending.h"
 #include "control/participant/service/service.h"
 
 #include <stdlib.h>
@@ -19,21 +20,13 @@
 
 #define PENDING_DEFAULT 1024
 #define PENDING_MAX     65536
-#define NOT_FOUND       UINT32_MAX
-
-struct pending {
-	int64_t seq;
-	bool is_answered;
-};
 
 struct apus_requester {
 	struct apus_ctl_service service;
 	struct apus_dp_addressees
 		addressees; /* the reader and the writer; the reader points here */
 	int64_t answered;   /* the latest request that has had a reply */
-	uint32_t count, capacity;
-	struct apus_sample *replies; /* by index in `pending`, where that is answered */
-	struct pending pending[];    /* in no order */
+	struct apus_ctl_pending pending;
 };
 
 static void admit_only_own_replies(struct apus_requester *rq)
@@ -56,7 +49,6 @@ int apus_requester_new(struct apus_participant *participant, const char *name,
 	APUS_DEFER_CANCEL;
 	struct apus_ctl_service_options o;
 	struct apus_requester *rq;
-	uint32_t capacity;
 	int rc;
 
 	if (!participant || !requester_out)
@@ -70,14 +62,14 @@ int apus_requester_new(struct apus_participant *participant, const char *name,
 	if ((o.reader.qos && o.reader.qos->coherent_access) ||
 	    (o.reader.subscriber && o.reader.subscriber->dp.coherent_access))
 		return apus_fail(APUS_EQOS, "a requester cannot have coherent access to replies");
-	capacity = max_pending ? max_pending : PENDING_DEFAULT;
-	rq = calloc(1, sizeof(*rq) + capacity * (sizeof(*rq->pending) + sizeof(*rq->replies)));
-	if (!rq)
-		return apus_fail(APUS_ENOMEM, "there is no memory for a requester");
-	rq->capacity = capacity;
-	rq->replies = (struct apus_sample *)(rq->pending + capacity);
-	rc = apus_ctl_service_init(&rq->service, participant, o, true);
+	rq = calloc(1, sizeof(*rq));
+	if (rq && apus_ctl_pending_init(&rq->pending, max_pending ? max_pending : PENDING_DEFAULT))
+		rc = apus_ctl_service_init(&rq->service, participant, o, true);
+	else
+		rc = apus_fail(APUS_ENOMEM, "there is no memory for a requester");
 	if (rc != 0) {
+		if (rq)
+			apus_ctl_pending_fini(&rq->pending);
 		free(rq);
 		return rc;
 	}
@@ -90,8 +82,10 @@ void apus_requester_destroy(struct apus_requester *requester)
 {
 	APUS_DEFER_CANCEL;
 
-	if (requester)
-		apus_ctl_service_fini(&requester->service);
+	if (!requester)
+		return;
+	apus_ctl_service_fini(&requester->service);
+	apus_ctl_pending_fini(&requester->pending);
 	free(requester);
 }
 
@@ -173,22 +167,6 @@ int apus_requester_set_correlator(struct apus_requester *requester,
 
 /* ---- open requests -------------------------------------------------------------------------- */
 
-/* The open request `seq`, or with 0 any that is answered. */
-static uint32_t find(const struct apus_requester *rq, int64_t seq)
-{
-	for (uint32_t i = 0; i < rq->count; i++)
-		if (seq ? rq->pending[i].seq == seq : rq->pending[i].is_answered)
-			return i;
-	return NOT_FOUND;
-}
-
-static void close_request(struct apus_requester *rq, uint32_t idx)
-{
-	rq->pending[idx] = rq->pending[--rq->count];
-	if (rq->pending[idx].is_answered)
-		rq->replies[idx] = rq->replies[rq->count];
-}
-
 static int fail_not_open(const struct apus_requester *rq, int64_t seq)
 {
 	return apus_fail(APUS_ENOENT, "requester \"%s\": request %lld is not open",
@@ -197,28 +175,26 @@ static int fail_not_open(const struct apus_requester *rq, int64_t seq)
 
 int64_t apus_requester_oldest(const struct apus_requester *requester)
 {
-	int64_t seq = 0;
+	const struct apus_ctl_request *oldest;
 
 	if (!requester)
 		return apus_fail_argument();
-	for (uint32_t i = 0; i < requester->count; i++)
-		if (seq == 0 || requester->pending[i].seq < seq)
-			seq = requester->pending[i].seq;
-	return seq;
+	oldest = requester->pending.queues[APUS_CTL_OPEN].first;
+	return oldest ? oldest->seq : 0;
 }
 
 int apus_requester_cancel(struct apus_requester *requester, int64_t seq)
 {
-	uint32_t idx;
+	struct apus_ctl_request *request;
 
 	if (!requester)
 		return apus_fail_argument();
-	idx = seq ? find(requester, seq) : NOT_FOUND;
-	if (idx == NOT_FOUND)
+	request = apus_ctl_pending_find(&requester->pending, seq);
+	if (!request)
 		return fail_not_open(requester, seq);
-	if (requester->pending[idx].is_answered)
-		apus_return(requester->service.reader, &requester->replies[idx], 1);
-	close_request(requester, idx);
+	if (apus_ctl_request_is_answered(request))
+		apus_return(requester->service.reader, &request->reply, 1);
+	apus_ctl_pending_close(&requester->pending, request);
 	return 0;
 }
 
@@ -231,11 +207,11 @@ static int begin_request(struct apus_requester *rq, struct apus_write_options *o
 
 	if (!w)
 		return apus_fail(APUS_EINVAL, "the requester is NULL");
-	if (rq->count == rq->capacity)
+	if (rq->pending.count == rq->pending.capacity)
 		return apus_fail(
 			APUS_ELIMIT,
 			"requester \"%s\": max_pending (%u) reached; receive or cancel open requests, or raise it",
-			w->topic, rq->capacity);
+			w->topic, rq->pending.capacity);
 	*options_out =
 		(struct apus_write_options){.related = {rq->addressees.guids[0], APUS_SEQ_UNKNOWN}};
 	if (!apus_dp_alive(w->fork_count))
@@ -249,7 +225,7 @@ static int begin_request(struct apus_requester *rq, struct apus_write_options *o
 static int64_t open_request(struct apus_requester *rq, int64_t seq)
 {
 	if (seq > 0)
-		rq->pending[rq->count++] = (struct pending){.seq = seq};
+		apus_ctl_pending_open(&rq->pending, seq);
 	return seq;
 }
 
@@ -288,44 +264,44 @@ int64_t apus_requester_send_encoded(struct apus_requester *requester,
 
 /* ---- receiving ------------------------------------------------------------------------------ */
 
-/* The open request that still needs this reply. The GUID is checked for the samples that the reader
- * stored before it had its addressees. */
-static uint32_t request_of(const struct apus_requester *rq, const struct apus_sample *sample)
+/* The open request that still needs this reply, or NULL. The GUID is checked for the samples that the
+ * reader stored before it had its addressees. */
+static struct apus_ctl_request *request_of(const struct apus_requester *rq,
+					   const struct apus_sample *sample)
 {
 	const struct apus_dp_addressees *own = &rq->addressees;
 	int64_t seq = sample->info.related_seq;
-	uint32_t idx;
+	struct apus_ctl_request *request;
 
 	if (!sample->info.valid_data)
-		return NOT_FOUND;
+		return NULL;
 	if (seq == 0 && own->correlate)
 		seq = own->correlate(own->user, sample->payload, sample->payload_bytes);
 	else if (!apus_guid_equal(&sample->info.related_writer, &own->guids[0]) &&
 		 !apus_guid_equal(&sample->info.related_writer, &own->guids[1]))
-		return NOT_FOUND;
-	idx = seq > 0 ? find(rq, seq) : NOT_FOUND;
-	return idx != NOT_FOUND && !rq->pending[idx].is_answered ? idx : NOT_FOUND;
+		return NULL;
+	request = apus_ctl_pending_find(&rq->pending, seq);
+	return request && !apus_ctl_request_is_answered(request) ? request : NULL;
 }
 
-/* Takes samples until one answers `seq` (0: any). Returns the index of its request, APUS_EAGAIN if
- * the history is empty, or an error. */
+/* Takes samples until one answers `seq` (0: any). Returns 0, APUS_EAGAIN if the history is empty,
+ * or an error. */
 static int collect(struct apus_requester *rq, int64_t seq)
 {
 	struct apus_sample sample;
 	int taken;
 
 	while ((taken = apus_take(rq->service.reader, &sample, 1, NULL)) == 1) {
-		const uint32_t idx = request_of(rq, &sample);
+		struct apus_ctl_request *request = request_of(rq, &sample);
 
-		if (idx == NOT_FOUND) {
+		if (!request) {
 			apus_return(rq->service.reader, &sample, 1);
 			continue;
 		}
-		rq->replies[idx] = sample;
-		rq->pending[idx].is_answered = true;
-		rq->answered = apus_seq_max(rq->answered, rq->pending[idx].seq);
-		if (seq == 0 || seq == rq->pending[idx].seq)
-			return (int)idx;
+		apus_ctl_pending_answer(&rq->pending, request, &sample);
+		rq->answered = apus_seq_max(rq->answered, request->seq);
+		if (seq == 0 || seq == request->seq)
+			return 0;
 	}
 	return taken == 0 ? APUS_EAGAIN : taken;
 }
@@ -345,26 +321,33 @@ static int await_reply(struct apus_requester *rq, int64_t seq, struct apus_mono 
 	return rc;
 }
 
+/* The open request `seq`, or with 0 the one that was answered first; or NULL. */
+static struct apus_ctl_request *find(const struct apus_requester *rq, int64_t seq)
+{
+	return seq ? apus_ctl_pending_find(&rq->pending, seq)
+		   : rq->pending.queues[APUS_CTL_ANSWERED].first;
+}
+
 int64_t apus_requester_receive_sample(struct apus_requester *requester, int64_t seq,
 				      struct apus_sample *reply_out, int64_t timeout_ns)
 {
-	uint32_t idx;
+	struct apus_ctl_request *request;
 
 	if (!requester || !reply_out)
 		return apus_fail_argument();
-	idx = find(requester, seq);
-	if (seq && idx == NOT_FOUND)
+	request = find(requester, seq);
+	if (seq && !request)
 		return fail_not_open(requester, seq);
-	if (idx == NOT_FOUND || !requester->pending[idx].is_answered) {
+	if (!request || !apus_ctl_request_is_answered(request)) {
 		const int rc = await_reply(requester, seq, apus_ctl_service_deadline(timeout_ns));
 
 		if (rc < 0)
 			return rc;
-		idx = (uint32_t)rc;
+		request = find(requester, seq);
 	}
-	*reply_out = requester->replies[idx];
-	seq = requester->pending[idx].seq;
-	close_request(requester, idx);
+	*reply_out = request->reply;
+	seq = request->seq;
+	apus_ctl_pending_close(&requester->pending, request);
 	return seq;
 }
 
@@ -395,7 +378,7 @@ static void end_call(void *call)
 {
 	const struct call *c = call;
 
-	if (c->result < 0 && find(c->requester, c->seq) != NOT_FOUND)
+	if (c->result < 0 && find(c->requester, c->seq))
 		apus_requester_cancel(c->requester, c->seq);
 }
 

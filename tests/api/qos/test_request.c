@@ -171,6 +171,43 @@ static void replies_are_received_in_any_order(void **state)
 	}
 }
 
+/* The first request stays open, while later ones pass through all places and buckets. */
+static void open_requests_keep_their_age_and_replies_their_order(void **)
+{
+	enum { BATCH = 15 };
+	struct apus_request_id ids[BATCH];
+	struct apus_requester *rq;
+	struct apus_replier *rp;
+	struct route_pair p;
+	struct tick tick = {0};
+
+	route_open(&p, ROUTE_SAME, DOMAIN, spawned);
+	rp = make_replier(&p, service);
+	rq = make_requester(&p, (struct service){.max_pending = BATCH + 1});
+	assert_int_equal(apus_requester_wait_replier(rq, PATIENT), 0);
+	assert_int_equal(apus_requester_send(rq, &tick), 1);
+	assert_int_equal(apus_replier_receive(rp, &tick, ids, PATIENT), 0);
+	for (int64_t first = 2; first < 20 * BATCH; first += BATCH) {
+		for (int i = 0; i < BATCH; i++) {
+			assert_int_equal(apus_requester_send(rq, &tick), first + i);
+			assert_int_equal(apus_replier_receive(rp, &tick, &ids[i], PATIENT), 0);
+		}
+		for (int i = BATCH - 1; i >= 0; i--)
+			assert_int_equal(apus_replier_send(rp, &ids[i], &tick, PATIENT), 0);
+		assert_int_equal(apus_requester_receive(rq, first, &tick, PATIENT), first);
+		assert_int_equal(apus_requester_cancel(rq, first + 1), 0);
+		for (int i = BATCH - 1; i > 1; i--)
+			assert_int_equal(apus_requester_receive(rq, 0, &tick, 0), first + i);
+		assert_int_equal(apus_requester_oldest(rq), 1);
+	}
+	assert_int_equal(apus_requester_cancel(rq, 0), APUS_ENOENT);
+	assert_int_equal(apus_requester_cancel(rq, 1), 0);
+	assert_int_equal(apus_requester_oldest(rq), 0);
+	apus_requester_destroy(rq);
+	apus_replier_destroy(rp);
+	route_close(&p);
+}
+
 static void late_and_repeated_replies_are_discarded(void **state)
 {
 	struct apus_requester *rq;
@@ -465,6 +502,7 @@ int main(void)
 		cmocka_unit_test(repliers_divide_the_keys_by_watch_lists),
 		cmocka_unit_test(many_clients_and_an_idle_one),
 		cmocka_unit_test(replies_are_received_in_any_order),
+		cmocka_unit_test(open_requests_keep_their_age_and_replies_their_order),
 		cmocka_unit_test(late_and_repeated_replies_are_discarded),
 		cmocka_unit_test(a_reply_waits_for_its_reader),
 		cmocka_unit_test(a_stuck_client_fills_only_its_share),
