@@ -342,7 +342,7 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 		end_match(s, true, now);
 	reader->match_count = 0;
 	if (reader->config.subscriber)
-		APUS_DLIST_REMOVE(reader, group.next, group.link);
+		apus_dp_roster_leave(reader);
 	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->sweep_timer);
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
 }
@@ -355,6 +355,6 @@ int apus_dp_worker_add_reader(struct apus_dp_worker *worker, struct apus_dp_read
 	reader->port.link.news = &worker->news_readers;
 	apus_dp_news_add(&reader->port.link);
 	if (reader->config.subscriber)
-		APUS_DLIST_PUSH(reader->config.subscriber->first, reader, group.next, group.link);
+		apus_dp_roster_join(reader);
 	return 0;
 }

@@ -198,6 +198,8 @@ void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 
 /* ---- order and the frozen view -------------------------------------------------------------- */
 
+static const struct apus_dp_select unread = {.sample_states = APUS_SAMPLE_NOT_READ};
+
 /* True if b's sample must be shown before a's: both of one publisher, which counted b first. */
 static bool precedes(const struct apus_dp_reader *of_b, const struct apus_dp_reader *of_a)
 {
@@ -221,7 +223,7 @@ static struct apus_dp_reader *oldest_of(const struct apus_dp_subscriber *g, uint
 {
 	struct apus_dp_reader *oldest = NULL;
 
-	for (struct apus_dp_reader *r = g->first; r; r = r->group.next)
+	for (struct apus_dp_reader *r = g->roster.active; r; r = r->group.roster_next)
 		if (head_of(r) && head_of(r)->stamp > after &&
 		    (!oldest || head_of(r)->stamp < head_of(oldest)->stamp))
 			oldest = r;
@@ -236,7 +238,7 @@ static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
 	for (struct apus_dp_reader *r = oldest_of(g, 0); r; r = oldest_of(g, head_of(r)->stamp)) {
 		struct apus_dp_reader *first = r;
 
-		for (struct apus_dp_reader *q = g->first; q; q = q->group.next)
+		for (struct apus_dp_reader *q = g->roster.active; q; q = q->group.roster_next)
 			if (head_of(q) && precedes(q, first))
 				first = q;
 		if (first == r || r->config.reliable)
@@ -269,35 +271,46 @@ void apus_dp_group_follow_list(struct apus_dp_reader *r, struct apus_dp_select *
 		s->stamp_max = r->inbox.history.listed[r->group.listed_next];
 }
 
+/* Sets the head of an active reader, and reviews a reader that has none. */
+static void find_head(struct apus_dp_reader *r, const struct apus_dp_select *select,
+		      struct apus_mono now)
+{
+	struct apus_dp_history *h = &r->inbox.history;
+
+	r->group.listed_count = r->group.listed_next = 0;
+	while (!apus_dp_reader_sweep(r, now))
+		continue;
+	r->group.head = apus_dp_history_peek(h, select, APUS_DP_NONE, now);
+	if (!head_of(r))
+		apus_dp_roster_review(r, select->sample_states == APUS_SAMPLE_NOT_READ &&
+						 apus_dp_history_peek(h, &unread, APUS_DP_NONE,
+								      now) == APUS_DP_NONE);
+}
+
 uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_select *select,
 			    struct apus_mono now, void **users_out, uint32_t max)
 {
-	bool ordered = apus_dp_subscriber_is_ordered(g);
-	uint32_t count = 0, ready_count = 0;
+	const bool is_ordered = apus_dp_subscriber_is_ordered(g);
 	struct apus_dp_reader *r;
+	uint32_t count = 0;
 
+	if (APUS_INVARIANTS)
+		apus_dp_roster_check(g);
 	g->listed = *select;
-	for (r = g->first; r; r = r->group.next) {
-		r->group.listed_count = r->group.listed_next = 0;
-		r->group.head = APUS_DP_NONE;
-		if (r->config.sink)
-			continue;
-		while (!apus_dp_reader_sweep(r, now))
-			continue;
-		r->group.head = apus_dp_history_peek(&r->inbox.history, select, APUS_DP_NONE, now);
-		if (head_of(r) && ready_count++ < max)
-			users_out[ready_count - 1] = r->config.user;
+	if (select->sample_states != APUS_SAMPLE_NOT_READ)
+		apus_dp_roster_activate_quiet(&g->roster);
+	/* The next call goes on behind a full list, so a short list starves no reader. */
+	for (uint32_t left = g->roster.active_count; left && count < max; left--) {
+		r = apus_dp_roster_next(&g->roster);
+		find_head(r, select, now);
+		if (!is_ordered && head_of(r))
+			users_out[count++] = r->config.user;
 	}
-	/* Without ordered access, the order matters only so that a short list starves no reader. */
-	if (!ordered && ready_count <= max)
-		return ready_count;
-	while (count < max && (r = first_of(g))) {
+	while (is_ordered && count < max && (r = first_of(g))) {
 		users_out[count++] = r->config.user;
-		if (ordered && g->frozen)
+		if (g->frozen)
 			note_place(r);
-		r->group.head = ordered ? apus_dp_history_peek(&r->inbox.history, select,
-							       r->group.head, now)
-					: APUS_DP_NONE;
+		r->group.head = apus_dp_history_peek(&r->inbox.history, select, r->group.head, now);
 	}
 	return count;
 }

@@ -22,6 +22,7 @@
 
 #include "base/clock.h"
 #include "dataplane/reader/order/order.h"
+#include "dataplane/reader/roster.h"
 #include "dataplane/rhc/walk.h"
 
 struct apus_dp_worker;
@@ -44,6 +45,7 @@ struct apus_dp_subscriber {
 	uint64_t stamp;        /* of the latest sample of all its readers; starts at 1 */
 	uint64_t frozen;       /* entries above this stamp are not to be seen now; 0: all are */
 	struct apus_dp_reader *first; /* its readers, linked by group.next */
+	struct apus_dp_roster roster;
 	struct apus_dp_select listed; /* what the latest list has selected */
 	struct apus_dp_order_group order;
 	struct apus_dp_awaited awaited;
@@ -66,7 +68,7 @@ void apus_dp_group_overtake(struct apus_dp_reader_state *s, apus_seq number, str
 /** A match ends: sets of its publisher that it has not passed can never be complete. */
 void apus_dp_group_unmatch(struct apus_dp_reader_state *state, struct apus_mono now);
 /** The readers that have something, as apus_subscriber_readers(); apus_dp_reader_config.user of each. Returns
- *  their number. It visits every reader, and with ordered access or a full list does so again for each entry. */
+ *  their number. It visits the active readers (roster.h), and with ordered access does so again for each entry. */
 uint32_t apus_dp_group_list(struct apus_dp_subscriber *subscriber,
 			    const struct apus_dp_select *select, struct apus_mono now,
 			    void **users_out, uint32_t max);

@@ -32,6 +32,7 @@ dataplane_sources += files(
   'receive.c',
   'retry.c',
   'room.c',
+  'roster.c',
   'run.c',
   'shm/dormant.c',
   'shm/drain.c',

@@ -59,7 +59,7 @@ static APUS_ALWAYS_INLINE void apus_dp_reception_end(struct apus_dp_reader *r,
 	if (APUS_LIKELY(reception->news)) {
 		apus_counter_add(&r->counters.delivered, reception->news);
 		r->events.news += reception->news;
-		if (APUS_UNLIKELY(r->watched.mask || r->events.interest)) {
+		if (APUS_UNLIKELY(r->watched.mask || r->events.interest || r->events.is_inactive)) {
 			r->events.news--;
 			apus_dp_reader_raise(r);
 		}

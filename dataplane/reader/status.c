@@ -36,6 +36,8 @@ void apus_dp_reader_raise_event(struct apus_dp_reader *r)
 void apus_dp_reader_raise(struct apus_dp_reader *reader)
 {
 	reader->events.news++;
+	if (APUS_UNLIKELY(reader->events.is_inactive))
+		apus_dp_roster_activate(reader);
 	apus_dp_watched_tell(&reader->watched, APUS_STATUS_DATA_AVAILABLE);
 	apus_dp_reader_raise_event(reader);
 }
@@ -208,6 +210,7 @@ void apus_dp_reader_schedule_sweep(struct apus_dp_reader *reader, struct apus_mo
 	const struct apus_dp_history *h = &reader->inbox.history;
 	struct apus_mono due = {INT64_MAX};
 
+	apus_dp_roster_activate(reader);
 	if (h->any_expires && h->sample_count > APUS_DP_SLICE)
 		due = h->entries[h->first].record.expires_at;
 	if (apus_dp_inbox_is_sweeping(&reader->inbox) || now.ns >= reader->inbox.late.due_ns ||

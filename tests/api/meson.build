@@ -55,7 +55,7 @@ test('api-loan', executable('test_loan', 'test_loan.c',
   dependencies: [apus_internal_dep, cmocka]), suite: 'unit', timeout: 120)
 test('api-routes', executable('test_routes', 'test_routes.c',
   dependencies: [apus_internal_dep, cmocka]), env: as_user, suite: 'unit', timeout: 240)
-foreach name : ['express', 'fan_out', 'growth', 'keys', 'many_matches', 'newcomer', 'receive', 'resident', 'shm_log', 'shm_trouble', 'slices', 'take']
+foreach name : ['express', 'fan_out', 'growth', 'keys', 'many_matches', 'newcomer', 'receive', 'resident', 'shm_log', 'shm_trouble', 'slices', 'subscriber_readers', 'take']
   test('api-' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [apus_internal_dep, cmocka]), env: as_user, suite: 'unit', timeout: 120)
 endforeach

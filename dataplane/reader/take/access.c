@@ -153,12 +153,17 @@ void apus_dp_group_thaw(struct apus_dp_subscriber *g, struct apus_mono now)
 	const uint64_t frozen = g->frozen;
 
 	g->frozen = 0;
-	for (struct apus_dp_reader *r = g->first; r; r = r->group.next) {
+	if (APUS_INVARIANTS)
+		apus_dp_roster_check(g);
+	for (struct apus_dp_reader *r = g->roster.active, *next; r; r = next) {
+		next = r->group.roster_next;
 		r->group.listed_count = 0;
 		if (frozen)
 			apus_dp_index_report_after(&r->inbox.history, frozen);
 		if (apus_dp_reader_available(r, now))
 			apus_dp_reader_raise(r);
+		else
+			apus_dp_roster_review(r, false);
 	}
 }
 
