@@ -18,6 +18,7 @@ static enum { ALONE, LOCAL, SHM, UDP } route;
 static const char *settings[16] = {"worker.mode=spawned"};
 static struct apus_participant *own, *peer;
 static uint32_t sample_count;
+static enum apus_durability durability;
 
 /* The counterpart that all entities share, and those of each. */
 static struct item {
@@ -32,6 +33,7 @@ static struct item {
 	struct apus_replier *replier;
 	struct apus_udp *udp;
 	struct sized_type *type;
+	const char *partition; /* valid while its endpoints are created */
 	uint32_t id;
 } shared;
 
@@ -43,14 +45,26 @@ static const char *numbered(const char *prefix, uint32_t id)
 	return name;
 }
 
+static void complete_qos(struct apus_qos *qos, const struct item *it)
+{
+	qos->reliability = APUS_RELIABLE;
+	qos->durability = durability;
+	qos->partitions = it->partition ? &it->partition : NULL;
+	qos->partition_count = it->partition != NULL;
+}
+
 static void add_writer(struct apus_participant *p, struct item *it, const char *topic)
 {
+	struct apus_qos qos;
 	const struct apus_writer_options o = {.size = sizeof(o),
 					      .topic = topic,
 					      .type = it->type ? &it->type->type
 							       : &bench_Keyed_type,
+					      .qos = &qos,
 					      .publisher = it->publisher};
 
+	apus_qos_writer_default(&qos);
+	complete_qos(&qos, it);
 	if (p)
 		must(apus_writer_new(p, &o, &it->writer));
 }
@@ -68,7 +82,7 @@ static void add_reader(struct apus_participant *p, struct item *it, const char *
 					      .filter_expression = filter};
 
 	apus_qos_reader_default(&qos);
-	qos.reliability = APUS_RELIABLE;
+	complete_qos(&qos, it);
 	if (p)
 		must(apus_reader_new(p, &o, &it->reader));
 }
@@ -96,6 +110,14 @@ static void share_reader(void)
 static void share_writer(void)
 {
 	add_writer(peer, &shared, "t");
+}
+
+static void share_durable_writer(void)
+{
+	durability = APUS_TRANSIENT_LOCAL;
+	share_writer();
+	if (shared.writer)
+		write_id(shared.writer, 0);
 }
 
 static void share_pair(void)
@@ -139,6 +161,13 @@ static void make_topic(struct item *it)
 {
 	add_writer(own, it, numbered("t", it->id));
 	add_reader(peer, it, numbered("t", it->id), NULL);
+}
+
+static void make_partition(struct item *it)
+{
+	it->partition = numbered("p", it->id);
+	add_writer(own, it, "t");
+	add_reader(peer, it, "t", NULL);
 }
 
 /* A type must outlive its participant, so it stays. */
@@ -272,6 +301,12 @@ static void use_reader(struct item *it)
 	take_one(it->reader);
 }
 
+static void use_durable(struct item *it)
+{
+	if (shared.writer)
+		take_one(it->reader);
+}
+
 static void use_filtered(struct item *it)
 {
 	if (!shared.writer)
@@ -370,8 +405,10 @@ static const struct kind {
 	{"writers", share_reader, make_writer, use_writer},
 	{"readers", share_writer, make_reader, use_reader},
 	{"filtered", share_writer, make_filtered, use_filtered},
+	{"durable", share_durable_writer, make_reader, use_durable},
 	{"participants", share_reader, make_participant, use_writer},
 	{"topics", NULL, make_topic, use_writer},
+	{"partitions", NULL, make_partition, use_writer},
 	{"types", NULL, make_type, use_writer},
 	{"publishers", NULL, make_publisher, use_writer},
 	{"subscribers", NULL, make_subscriber, use_writer},
@@ -431,7 +468,8 @@ static double lap(uint32_t count)
 
 static void measure(const struct kind *kind, struct item *items, uint32_t count)
 {
-	const bool is_hub = kind->share == share_reader || kind->share == share_writer;
+	const bool is_hub = kind->share == share_reader || kind->share == share_writer ||
+			    kind->share == share_durable_writer;
 	struct apus_reader *hub = is_hub ? shared.reader : NULL;
 	double create, use;
 
