@@ -125,7 +125,6 @@ static bool install_kept(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 	e->record = kept->record;
 	e->own_path = kept->own_path;
 	e->generation = generation;
-	apus_ctl_graph_hash_terms(e);
 	if (e->own_path)
 		apus_ctl_graph_resolve(g, e);
 	now = apus_ctl_endpoint_path(e);
@@ -256,6 +255,8 @@ static void install(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 		apus_ctl_graph_unmatch(g, e, NULL, false);
 	/* Of what a writer is told of a reader that stays matched only the filter is left. */
 	as_before &= !install_kept(g, e, kept, generation);
+	apus_ctl_graph_unindex(g, e);
+	apus_ctl_graph_index(g, e);
 	apus_ctl_graph_let_go(g, &old);
 	if (e->is_local)
 		tell_parted(g, e);

@@ -373,31 +373,18 @@ static uint32_t make_group(struct apus_ctl_graph *g, uint32_t topic_bits, char *
 void apus_ctl_graph_link_group(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e,
 			       struct apus_ctl_group_place place, char *topic)
 {
-	bool w = e->is_writer, l = e->is_local;
-	struct apus_ctl_group *group;
-
 	e->group = place.idx == APUS_CTL_NONE ? make_group(g, place.topic_bits, topic) : place.idx;
-	group = &g->groups[e->group];
-	e->group_next = APUS_CTL_NONE;
-	e->group_prev = group->last[w][l];
-	*(e->group_prev == APUS_CTL_NONE ? &group->first[w][l]
-					 : &endpoint_at(g, e->group_prev)->group_next) = e->idx;
-	group->last[w][l] = e->idx;
-	group->count++;
+	e->rank = (uint64_t)!e->is_local << 63 | ++g->admissions;
+	g->groups[e->group].count++;
+	apus_ctl_graph_index(g, e);
 }
 
 static void unlink_group(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 {
 	struct apus_ctl_group *group = &g->groups[e->group];
-	bool w = e->is_writer, l = e->is_local;
 
 	apus_ctl_graph_forget_counted(g, e);
-	*(e->group_prev == APUS_CTL_NONE ? &group->first[w][l]
-					 : &endpoint_at(g, e->group_prev)->group_next) =
-		e->group_next;
-	*(e->group_next == APUS_CTL_NONE ? &group->last[w][l]
-					 : &endpoint_at(g, e->group_next)->group_prev) =
-		e->group_prev;
+	apus_ctl_graph_unindex(g, e);
 	if (--group->count)
 		return;
 	apus_ctl_table_remove(&g->group_table, group->topic_bits, e->group);

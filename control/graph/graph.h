@@ -3,7 +3,7 @@
  * The discovery graph: participants, endpoints and matches, within limits (room.c).
  *
  * Iteration follows the order of admission, the same on every machine. Tables beside it find an endpoint
- * by GUID, a participant by prefix, the candidates of an endpoint by topic, a match by its pair. A pair
+ * by GUID, a participant by prefix, the candidates of an endpoint by topic and partition, a match by its pair. A pair
  * is matched at most once. A match's id is never used again, so whoever keys state by it never confuses
  * a match with its successor.
  *
@@ -268,9 +268,11 @@ struct apus_ctl_endpoint {
 	uint32_t group;                  /**< topic and type */
 	uint32_t group_next, group_prev; /**< same topic, type, kind and side */
 
-	/* Hashes with which apus_ctl_graph_judge() passes over endpoints in other partitions. */
+	/* The index of its group; see candidates.c. */
+	uint32_t partition_next, partition_prev;
 	uint32_t partition_hash; /**< of its only partition; 0: it has several, or a pattern */
 	uint32_t terms_hash;     /**< of all else that decides whether it matches */
+	uint64_t rank;           /**< local endpoints first, then by order of admission */
 };
 
 /** SPDP is matched with Discovery Servers only, and reliable with them. */

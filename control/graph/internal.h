@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the parts of the graph share: graph.c (tables, participants, removal), graph/admit.c (admission
- * and refresh of endpoints) and graph/match.c (who fits whom, and the matches themselves).
+ * and refresh of endpoints), graph/candidates.c (which pairs to compare) and graph/match.c (who fits whom,
+ * and the matches themselves).
  */
 #ifndef APUS_CONTROL_GRAPH_INTERNAL_H
 #define APUS_CONTROL_GRAPH_INTERNAL_H
@@ -14,7 +15,7 @@
 #define BUILTIN_COUNT       20
 #define PLAIN_BUILTIN_COUNT 12 /* without DDS Security */
 
-/** All endpoints of one topic and type; members in four lists, [is_writer][is_local], oldest first. */
+/** All endpoints of one topic and type; members in four lists, [is_writer][is_local]. See candidates.c. */
 struct apus_ctl_group {
 	char *topic;
 	uint32_t topic_bits; /* of the hash of the topic */
@@ -104,6 +105,8 @@ struct apus_ctl_graph {
 	struct apus_ctl_group *groups;
 	struct apus_ctl_free group_free;
 	struct apus_ctl_table group_table;
+	struct apus_ctl_table index_table; /* candidates.c */
+	uint64_t admissions;
 
 	struct apus_ctl_match *matches;
 	uint32_t match_capacity; /* built-in ones included */
@@ -167,15 +170,20 @@ enum apus_ctl_room apus_ctl_graph_make_room(struct apus_ctl_graph *g, enum apus_
 					    uint32_t count, bool is_for_peer);
 uint32_t apus_ctl_graph_limit(const struct apus_ctl_graph *g, enum apus_ctl_limit which);
 
-/* ---- graph/match.c ---- */
+/* ---- graph/candidates.c ---- */
 
-/** Judges every candidate of a record, into g->verdicts; returns their number. With `self`, pairs already
+/** Enters an endpoint with its record and group into the group's list and index. Room is certain. */
+void apus_ctl_graph_index(struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint);
+/** Undoes that. The endpoint may have another record by now. */
+void apus_ctl_graph_unindex(struct apus_ctl_graph *g, const struct apus_ctl_endpoint *endpoint);
+/** Compares a record with its candidates, into g->verdicts in order of rank; returns their number. With `self`, pairs already
  *  matched are left out. is_local: the record is of a local endpoint. */
 uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,
 			      const struct apus_wire_endpoint_record *record, bool is_local,
 			      const struct apus_ctl_endpoint *self);
-/** Sets the hashes of an endpoint whose record is new. */
-void apus_ctl_graph_hash_terms(struct apus_ctl_endpoint *endpoint);
+
+/* ---- graph/match.c ---- */
+
 /** Number of matches the verdicts would make for an endpoint with room for `room` of them. */
 uint32_t apus_ctl_graph_wanted(const struct apus_ctl_graph *g, uint32_t verdict_count,
 			       uint32_t room);

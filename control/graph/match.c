@@ -2,13 +2,10 @@
 /*
  * Who fits whom, and the matches themselves.
  *
- * Candidates come from the group of an endpoint's topic and type, so a pair that cannot match is never
- * looked at. A remote endpoint is compared with local ones only: what others say to each other is none
- * of our business.
+ * candidates.c finds the pairs to compare. A remote endpoint is compared with local ones only.
  */
 #include "control/graph/internal.h"
 
-#include "control/policy/partition.h"
 #include "control/types/builtin.h"
 
 #include "wire/cdr/transcode.h"
@@ -21,9 +18,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
 /* ---- the rule ----------------------------------------------------------------------------------- */
 
@@ -94,14 +88,6 @@ int apus_ctl_graph_peer_mismatch(const struct apus_ctl_graph *g,
 				apus_wire_sample_form(quirks, writer->traits));
 }
 
-/* A kept record has no entity id, so the keys are compared apart. */
-static int or_keys(const struct apus_ctl_graph *g, int policy, const struct apus_guid *a,
-		   const struct apus_guid *b)
-{
-	return policy == APUS_POLICY_NONE && apus_ctl_graph_key_mismatch(g, a, b) ? APUS_POLICY_TYPE
-										  : policy;
-}
-
 /* The rest of the rule, for endpoints that are in the graph. */
 static int or_conflict(const struct apus_ctl_graph *g, int policy,
 		       const struct apus_ctl_endpoint *a, const struct apus_ctl_endpoint *b)
@@ -124,71 +110,6 @@ int apus_ctl_graph_pair_mismatch(const struct apus_ctl_graph *g,
 }
 
 /* ---- candidates --------------------------------------------------------------------------------- */
-
-static uint32_t partition_hash(const struct apus_wire_endpoint_record *record)
-{
-	const char *names[APUS_WIRE_PARTITIONS_MAX];
-	const uint32_t count = apus_wire_endpoint_record_partitions(record, names);
-	const char *name = count ? names[0] : "";
-
-	return count > 1 || apus_ctl_partition_is_pattern(name)
-		       ? 0
-		       : (uint32_t)XXH3_64bits(name, strlen(name));
-}
-
-/* It covers what apus_ctl_graph_peer_mismatch() reads of one side, except the type name and the partitions. */
-void apus_ctl_graph_hash_terms(struct apus_ctl_endpoint *e)
-{
-	const struct apus_wire_endpoint_record *r = e->record;
-	const struct apus_wire_participant_record *peer = &e->participant->record;
-	const uint32_t small[] = {r->traits, r->builtin_type, peer->vendor, peer->product};
-	uint64_t hash = XXH3_64bits(small, sizeof(small));
-
-	hash = XXH3_64bits_withSeed(&r->types, sizeof(r->types), hash);
-	e->terms_hash = (uint32_t)XXH3_64bits_withSeed(&r->qos, sizeof(r->qos), hash) | 1;
-	e->partition_hash = partition_hash(r);
-}
-
-/* Incompatible QoS is reported across partitions too. So an endpoint in another partition is passed over only if
- * the partition was all that kept the previous one with the same terms apart. */
-uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,
-			      const struct apus_wire_endpoint_record *record, bool is_local,
-			      const struct apus_ctl_endpoint *self)
-{
-	const uint32_t partition = partition_hash(record);
-	bool writer = record->is_writer;
-	uint32_t count = 0, fitting_terms = 0;
-
-	if (group == APUS_CTL_NONE)
-		return 0;
-	/* Local counterparts first, then remote ones, each in order of admission. */
-	for (int local = 1; local >= (is_local ? 0 : 1); local--) {
-		uint32_t idx = g->groups[group].first[!writer][local];
-
-		for (; idx != APUS_CTL_NONE; idx = endpoint_at(g, idx)->group_next) {
-			const struct apus_ctl_endpoint *other = endpoint_at(g, idx);
-			int policy;
-
-			if (other->terms_hash == fitting_terms && partition &&
-			    other->partition_hash && other->partition_hash != partition)
-				continue;
-			if (self &&
-			    apus_ctl_graph_match(g, writer ? self : other, writer ? other : self))
-				continue;
-			policy = apus_ctl_graph_peer_mismatch(g, writer ? record : other->record,
-							      writer ? other->record : record,
-							      &g->config.types);
-			if (policy == APUS_POLICY_PARTITION) {
-				fitting_terms = other->terms_hash;
-				continue;
-			}
-			g->verdicts[count].idx = idx;
-			g->verdicts[count++].policy = or_keys(
-				g, policy, self ? &self->guid : &record->guid, &other->guid);
-		}
-	}
-	return count;
-}
 
 static bool has_room(const struct apus_ctl_endpoint *endpoint)
 {

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'admit.c',
+  'candidates.c',
   'graph.c',
   'inconsistent.c',
   'keep.c',

@@ -74,7 +74,7 @@ static uint64_t bytes_of(const struct apus_ctl_graph_config *c,
 	       n.endpoints * (sizeof(struct apus_ctl_endpoint) + sizeof(struct apus_ctl_verdict) +
 			      HASHED_BYTES) +
 	       user_slots(room) * (sizeof(struct apus_ctl_group) +
-				   sizeof(union apus_ctl_shared_slot) + 2 * HASHED_BYTES) +
+				   sizeof(union apus_ctl_shared_slot) + 4 * HASHED_BYTES) +
 	       n.owns * (sizeof(struct apus_ctl_own) + OWN_EXTRA_BYTES) +
 	       n.matches * (sizeof(struct apus_ctl_match) + HASHED_BYTES + MATCH_EXTRA_BYTES);
 }
@@ -107,6 +107,7 @@ static bool reserve_tables(struct apus_ctl_graph *g, const uint32_t room[APUS_CT
 	       apus_ctl_table_reserve(&g->participant_table, n.participants) &&
 	       apus_ctl_table_reserve(&g->endpoint_table, n.endpoints) &&
 	       apus_ctl_table_reserve(&g->group_table, users) &&
+	       apus_ctl_table_reserve(&g->index_table, 2 * users) &&
 	       apus_ctl_table_reserve(&g->shared_table, records) &&
 	       apus_ctl_table_reserve(&g->match_table, n.matches);
 }
@@ -131,6 +132,7 @@ void apus_ctl_graph_close_tables(struct apus_ctl_graph *g)
 	apus_ctl_table_fini(&g->participant_table);
 	apus_ctl_table_fini(&g->endpoint_table);
 	apus_ctl_table_fini(&g->group_table);
+	apus_ctl_table_fini(&g->index_table);
 	apus_ctl_table_fini(&g->shared_table);
 	apus_ctl_table_fini(&g->match_table);
 	apus_budget_refund(g->config.budget, g->charged_bytes);

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : [
+  'candidates',
   'graph',
   'hashtable',
   'room',

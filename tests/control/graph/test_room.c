@@ -48,7 +48,7 @@ static void everything_is_found_where_it_was_put(void **state)
 	(void)state;
 	c.reserve = note_slots;
 	c.reserve_user = &told;
-	assert_true(apus_ctl_graph_first_bytes(&c) < 132 << 10);
+	assert_true(apus_ctl_graph_first_bytes(&c) < 136 << 10);
 	g = fixture_graph(&c);
 	for (uint32_t i = 0; i < COUNT; i++) {
 		fixture_add_participant(g, 1 + i % PEERS);
