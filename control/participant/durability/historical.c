@@ -49,7 +49,7 @@ struct survey {
 
 static int compare_guids(const void *a, const void *b)
 {
-	return memcmp(a, b, sizeof(struct apus_guid));
+	return apus_guid_compare(a, b);
 }
 
 static struct source *find_source(const struct apus_ctl_historical *h, const struct apus_guid *guid)
