@@ -53,7 +53,7 @@ static void begin_lists(struct apus_ctl_graph *g)
 	g->group_free.first = g->match_free.first = APUS_CTL_NONE;
 	g->own_free.first = g->shared_free.first = APUS_CTL_NONE;
 	g->participant_first = g->participant_last = APUS_CTL_NONE;
-	g->dirty_first = g->dirty_last = APUS_CTL_NONE;
+	g->dirty_first = g->dirty_last = g->held_last = APUS_CTL_NONE;
 	memset(g->first, 0xff, sizeof(g->first));
 	memset(g->last, 0xff, sizeof(g->last));
 	memset(g->builtin, 0xff, sizeof(g->builtin));
@@ -401,6 +401,9 @@ static void unlink_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 
 	if (!own || !own->dirty)
 		return;
+	if (own->is_held)
+		apus_ctl_graph_release_dirty(g);
+	own->is_held = false;
 	own->dirty = 0;
 	*(own->dirty_prev == APUS_CTL_NONE ? &g->dirty_first
 					   : &endpoint_at(g, own->dirty_prev)->own->dirty_next) =
@@ -834,14 +837,37 @@ int apus_ctl_graph_add_builtin(struct apus_ctl_graph *g, struct apus_eid eid,
 
 struct apus_ctl_endpoint *apus_ctl_graph_take_dirty(struct apus_ctl_graph *g, uint32_t *dirty_out)
 {
+	const uint32_t idx = apus_ctl_graph_holds_dirty(g)
+				     ? endpoint_at(g, g->held_last)->own->dirty_next
+				     : g->dirty_first;
 	struct apus_ctl_endpoint *e;
 
-	if (g->dirty_first == APUS_CTL_NONE)
+	if (idx == APUS_CTL_NONE)
 		return NULL;
-	e = endpoint_at(g, g->dirty_first);
+	e = endpoint_at(g, idx);
 	*dirty_out = e->own->dirty;
 	unlink_dirty(g, e);
 	return e;
+}
+
+/* The endpoints with `is_held` are the front of the list, also after a release. */
+void apus_ctl_graph_hold_dirty(struct apus_ctl_graph *g)
+{
+	uint32_t idx = g->held_last = g->dirty_last;
+
+	for (; idx != APUS_CTL_NONE && !endpoint_at(g, idx)->own->is_held;
+	     idx = endpoint_at(g, idx)->own->dirty_prev)
+		endpoint_at(g, idx)->own->is_held = true;
+}
+
+void apus_ctl_graph_release_dirty(struct apus_ctl_graph *g)
+{
+	g->held_last = APUS_CTL_NONE;
+}
+
+bool apus_ctl_graph_holds_dirty(const struct apus_ctl_graph *g)
+{
+	return g->held_last != APUS_CTL_NONE;
 }
 
 void apus_ctl_graph_on_match_end(struct apus_ctl_graph *g,

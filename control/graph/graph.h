@@ -222,8 +222,9 @@ struct apus_ctl_own {
 
 	uint32_t dirty_next, dirty_prev; /**< the first also of free slots */
 	uint8_t dirty;                   /**< APUS_CTL_DIRTY_… */
-	bool met_store;                  /**< it has ever matched an endpoint of `apus store` */
-	bool starved; /**< a match was refused for want of room; looked at again when one ends */
+	bool is_held;   /**< apus_ctl_graph_hold_dirty() has found it in the dirty list */
+	bool met_store; /**< it has ever matched an endpoint of `apus store` */
+	bool starved;   /**< a match was refused for want of room; looked at again when one ends */
 	int16_t incompatible_policy; /**< the last one, enum apus_policy */
 	uint32_t warned; /**< causes of refused matches that were logged; see report.c */
 	uint32_t counted_bytes;
@@ -448,6 +449,11 @@ void apus_ctl_graph_isolate(struct apus_ctl_graph *graph, struct apus_ctl_endpoi
 /** Takes the next dirty local endpoint, oldest first, with what was dirty; NULL if there is none. */
 struct apus_ctl_endpoint *apus_ctl_graph_take_dirty(struct apus_ctl_graph *graph,
 						    uint32_t *dirty_out);
+/** Makes apus_ctl_graph_take_dirty() pass over the endpoints that are dirty now. The hold ends for all of them
+ *  when one is marked again or removed, so both sides of a new match are taken together. Amortised O(1). */
+void apus_ctl_graph_hold_dirty(struct apus_ctl_graph *graph);
+void apus_ctl_graph_release_dirty(struct apus_ctl_graph *graph);
+bool apus_ctl_graph_holds_dirty(const struct apus_ctl_graph *graph);
 /** Puts a local endpoint into the dirty list. */
 void apus_ctl_graph_mark_dirty(struct apus_ctl_graph *graph, struct apus_ctl_endpoint *endpoint,
 			       uint32_t dirty);

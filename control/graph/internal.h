@@ -121,6 +121,8 @@ struct apus_ctl_graph {
 	uint32_t starved_count;
 
 	uint32_t dirty_first, dirty_last;
+	uint32_t
+		held_last; /* the dirty list is held up to this endpoint; APUS_CTL_NONE: not at all */
 	struct apus_ctl_verdict *verdicts; /* scratch, one per endpoint */
 
 	void (*match_end)(void *user, const struct apus_ctl_match *match);

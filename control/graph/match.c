@@ -541,6 +541,8 @@ void apus_ctl_graph_mark_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoin
 {
 	struct apus_ctl_own *own = e->own;
 
+	if (own->is_held)
+		apus_ctl_graph_release_dirty(g);
 	if (!own->dirty) {
 		own->dirty_next = APUS_CTL_NONE;
 		own->dirty_prev = g->dirty_last;

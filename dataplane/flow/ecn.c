@@ -11,9 +11,9 @@ static bool is_private(const struct apus_dp_addr *addr)
 {
 	static const struct {
 		uint32_t first, prefix_bits;
-	} v4[] = {{0xc0a8'0000, 16}, {0x0a00'0000, 8},  {0xac10'0000, 12}, {0x6440'0000, 10},
-		  {0xa9fe'0000, 16}, {0xc612'0000, 15}, {0xc000'0200, 24}, {0xc633'6400, 24},
-		  {0xcb00'7100, 24}};
+	} v4[] = {{0xc0a8'0000, 16}, {0x0a00'0000, 8},  {0xac10'0000, 12},
+		  {0x6440'0000, 10}, {0xa9fe'0000, 16}, {0xc612'0000, 15},
+		  {0xc000'0200, 24}, {0xc633'6400, 24}, {0xcb00'7100, 24}};
 	uint32_t word;
 
 	if (apus_dp_addr_is_multicast(addr))

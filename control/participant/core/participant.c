@@ -79,13 +79,13 @@ static void show(struct apus_dp_worker *worker)
 		apus_dp_worker_wake(worker);
 }
 
-bool apus_ctl_domain_settle(struct apus_participant *p)
+/* As apus_ctl_domain_settle(), without the endpoints that the graph holds. */
+static bool settle_unheld(struct apus_participant *p)
 {
 	APUS_DEFER_CANCEL;
 	bool deferred;
 	uint64_t epoch;
 
-	p->settle_due.ns = 0;
 	apus_ctl_departure_settle(p);
 	deferred = apus_ctl_publisher_turn_at(p->publisher, apus_mono_now(), &p->filters_due) > 0;
 	if (apus_ctl_departure_hurry(p, deferred))
@@ -112,6 +112,13 @@ bool apus_ctl_domain_settle(struct apus_participant *p)
 	return deferred;
 }
 
+bool apus_ctl_domain_settle(struct apus_participant *p)
+{
+	p->settle_due.ns = 0;
+	apus_ctl_graph_release_dirty(p->graph);
+	return settle_unheld(p);
+}
+
 bool apus_ctl_domain_lock_within(struct apus_participant *p, int64_t timeout_ns)
 {
 	const int64_t end_ns = apus_wall_now().ns + timeout_ns;
@@ -125,6 +132,13 @@ void apus_ctl_domain_changed(struct apus_participant *p)
 	/* Timers armed meanwhile have ended its sleep already. */
 	if (apus_ctl_domain_settle(p) || p->filters_due.ns)
 		apus_dp_worker_wake(p->control);
+}
+
+void apus_ctl_domain_added(struct apus_participant *p)
+{
+	/* A departure is settled together with its reader's snapshot, which may be held. */
+	if (!apus_ctl_graph_holds_dirty(p->graph) || p->departures.count || settle_unheld(p))
+		apus_ctl_domain_changed(p);
 }
 
 struct apus_guid apus_participant_guid(const struct apus_participant *participant)

@@ -98,6 +98,8 @@ uint32_t apus_ctl_domain_unset_limits(const struct apus_participant *p,
 bool apus_ctl_domain_lock_within(struct apus_participant *p, int64_t timeout_ns);
 /** Publishes what has changed, or has control do it. Under lock, no turn held. */
 void apus_ctl_domain_changed(struct apus_participant *p);
+/** The same for a new endpoint. What apus_ctl_graph_hold_dirty() holds keeps waiting for `settle_due`. */
+void apus_ctl_domain_added(struct apus_participant *p);
 /** A QoS of 0 purges at once; the history takes 0 for never, and purges when next it is looked at. */
 static inline int64_t apus_ctl_domain_purge_delay(int64_t ns)
 {

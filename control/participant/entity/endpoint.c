@@ -246,8 +246,11 @@ void apus_ctl_note_created(struct apus_participant *p, const struct apus_ctl_end
 	p->entities->row_count += p->entities->row_count < ROW_FIRST;
 	if (p->entities->row_count < ROW_FIRST)
 		apus_ctl_domain_send_records(p, e->is_writer);
+	/* Other endpoints may be created between those readers, such as the writers of requesters. */
+	if (crowded)
+		apus_ctl_graph_hold_dirty(p->graph);
 	if (!crowded && (p->entities->row_count < ROW_FIRST || most)) {
-		apus_ctl_domain_changed(p);
+		apus_ctl_domain_added(p);
 	} else if (!p->settle_due.ns) {
 		p->settle_due =
 			apus_mono_add(now, crowded ? (int64_t)most * CROWD_DELAY_NS : ROW_DELAY_NS);

@@ -496,11 +496,38 @@ static void repliers_divide_the_keys_by_watch_lists(void **state)
 	route_close(&p);
 }
 
+/* From 256 matches on, the replier's writer takes in new readers together, a moment later. */
+static void a_crowd_of_local_requesters_can_send_at_once(void **)
+{
+	enum { CROWD = 400 };
+	struct apus_requester *requesters[CROWD];
+	struct apus_replier *rp;
+	struct route_pair p;
+	struct tick reply;
+
+	route_open(&p, ROUTE_SAME, DOMAIN, spawned);
+	rp = make_replier(&p, service);
+	for (uint32_t i = 0; i < CROWD; i++) {
+		requesters[i] = make_requester(&p, service);
+		assert_int_equal(apus_writer_matched(apus_requester_writer(requesters[i])), 1);
+		assert_int_equal(apus_requester_send(requesters[i], &(struct tick){0, i}), 1);
+		assert_int_equal(serve_one(rp), 0);
+	}
+	for (uint32_t i = 0; i < CROWD; i++) {
+		assert_int_equal(apus_requester_receive(requesters[i], 1, &reply, PATIENT), 1);
+		assert_int_equal(reply.number, 2 * i);
+		apus_requester_destroy(requesters[i]);
+	}
+	apus_replier_destroy(rp);
+	route_close(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(repliers_divide_the_keys_by_watch_lists),
 		cmocka_unit_test(many_clients_and_an_idle_one),
+		cmocka_unit_test(a_crowd_of_local_requesters_can_send_at_once),
 		cmocka_unit_test(replies_are_received_in_any_order),
 		cmocka_unit_test(open_requests_keep_their_age_and_replies_their_order),
 		cmocka_unit_test(late_and_repeated_replies_are_discarded),

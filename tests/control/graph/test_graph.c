@@ -384,6 +384,46 @@ static void drain(struct apus_ctl_graph *g)
 		;
 }
 
+/* Takes the dirty endpoints, which must be those of a NULL-terminated list. */
+static void expect_dirty(struct apus_ctl_graph *g, struct apus_ctl_endpoint *const *list)
+{
+	uint32_t dirty;
+
+	do
+		assert_ptr_equal(apus_ctl_graph_take_dirty(g, &dirty), *list);
+	while (*list++);
+}
+
+static void held_endpoints_wait_until_one_of_them_changes(void **)
+{
+	const struct apus_ctl_graph_config config = fixture_config();
+	struct apus_ctl_graph *g = fixture_graph(&config);
+	const struct apus_guid first_guid = fixture_guid(0, 2, false);
+	struct apus_ctl_endpoint *writer, *first, *second, *other, *late;
+
+	fixture_add(g, 0, 1, true, "t", NULL, 1, &writer);
+	fixture_add(g, 0, 2, false, "t", NULL, 1, &first);
+	apus_ctl_graph_hold_dirty(g);
+	fixture_add(g, 0, 3, true, "other", NULL, 1, &other);
+	expect_dirty(g, (struct apus_ctl_endpoint *[]){other, NULL});
+	fixture_add(g, 0, 4, false, "t", NULL, 1, &second);
+	assert_false(apus_ctl_graph_holds_dirty(g));
+	apus_ctl_graph_hold_dirty(g);
+	expect_dirty(g, (struct apus_ctl_endpoint *[]){NULL});
+	fixture_add(g, 0, 5, true, "t", NULL, 1, &late);
+	expect_dirty(g, (struct apus_ctl_endpoint *[]){writer, first, second, late, NULL});
+
+	apus_ctl_graph_mark_dirty(g, other, APUS_CTL_DIRTY_STATUS);
+	apus_ctl_graph_hold_dirty(g);
+	apus_ctl_graph_mark_dirty(g, writer, APUS_CTL_DIRTY_STATUS);
+	expect_dirty(g, (struct apus_ctl_endpoint *[]){writer, NULL});
+	apus_ctl_graph_mark_dirty(g, first, APUS_CTL_DIRTY_STATUS);
+	apus_ctl_graph_hold_dirty(g);
+	assert_int_equal(apus_ctl_graph_remove_endpoint(g, &first_guid), 0);
+	expect_dirty(g, (struct apus_ctl_endpoint *[]){other, writer, late, NULL});
+	apus_ctl_graph_destroy(g);
+}
+
 static void full_tables_refuse_and_change_nothing(void **state)
 {
 	struct apus_ctl_graph_config config = fixture_config();
@@ -946,6 +986,7 @@ int main(void)
 		cmocka_unit_test(random_sets_match_as_the_reference_says),
 		cmocka_unit_test(iteration_follows_admission_local_first),
 		cmocka_unit_test(a_match_id_is_never_used_again),
+		cmocka_unit_test(held_endpoints_wait_until_one_of_them_changes),
 		cmocka_unit_test(full_tables_refuse_and_change_nothing),
 		cmocka_unit_test(matches_are_counted_before_anything_is_written),
 		cmocka_unit_test(records_stay_within_their_bytes),
