@@ -124,6 +124,12 @@ static inline bool counts(const struct apus_dp_writer *w, const struct apus_dp_d
 		!(w->readers.may_drop && d->has_blocker && s->match->never_blocks));
 }
 
+/* 0 if it is not known. */
+static inline int64_t round_trip_of(const struct apus_dp_writer_state *s)
+{
+	return s->net.reach.place ? s->net.reach.meter.rtt_ns : 0;
+}
+
 static APUS_ALWAYS_INLINE void follow(const struct apus_dp_writer *w, struct apus_dp_destination *d,
 				      const uint32_t *states, uint32_t count)
 {
@@ -145,7 +151,7 @@ static APUS_ALWAYS_INLINE void follow(const struct apus_dp_writer *w, struct apu
 		if (fastest || s->cursor < st->next.seq)
 			st->room_end = pick(fastest, st->room_end, s->net.report.room_end);
 		if (waits && s->net.report.lacked) {
-			const int64_t ns = s->net.reach.place ? s->net.reach.meter.rtt_ns : 0;
+			const int64_t ns = round_trip_of(s);
 
 			d->lacking_ns = st->is_lacked ? apus_seq_min(d->lacking_ns, ns) : ns;
 			st->is_lacked = true;
@@ -160,7 +166,7 @@ static APUS_ALWAYS_INLINE void follow(const struct apus_dp_writer *w, struct apu
 }
 
 /*
- * follow() takes three extremes. In a reliable crowd, the readers that hold them are its *leaders*. Only a reader's
+ * follow() takes four extremes. In a reliable crowd, the readers that hold them are its *leaders*. Only a reader's
  * own ACKNACK can lower one of its ranks. So while no leader's rank has risen, the leaders and the sender of an
  * ACKNACK give the same result as all readers (a_crowd_is_followed_as_if_all_were_visited).
  */
@@ -172,6 +178,8 @@ static uint64_t rank_of(const struct apus_dp_writer *w, const struct apus_dp_des
 
 	if (lead == APUS_DP_LEADS_ACKED)
 		return (uint64_t)apus_dp_writer_acked_by(w, s);
+	if (lead == APUS_DP_LEADS_LACKING)
+		return s->net.report.lacked ? (uint64_t)round_trip_of(s) : UINT64_MAX;
 	return follows_fastest(w, d) ? ~value : value;
 }
 
@@ -179,7 +187,7 @@ static uint64_t rank_of(const struct apus_dp_writer *w, const struct apus_dp_des
 static bool is_ordinary(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			const struct apus_dp_writer_state *s)
 {
-	return !s->net.report.lacked && (follows_fastest(w, d) || s->cursor < d->subflow.next.seq);
+	return follows_fastest(w, d) || s->cursor < d->subflow.next.seq;
 }
 
 static bool leaders_hold(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
@@ -240,7 +248,7 @@ static APUS_NOINLINE void follow_crowd(const struct apus_dp_writer *w,
 		count = APUS_ARRAY_LENGTH(few);
 	}
 	follow(w, d, states, count);
-	d->leaders = elect(w, d, states, d->subflow.is_lacked ? 0 : count);
+	d->leaders = elect(w, d, states, count);
 }
 
 APUS_ALWAYS_INLINE void apus_dp_writer_follow_readers(const struct apus_dp_writer *w,

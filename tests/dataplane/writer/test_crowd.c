@@ -82,6 +82,7 @@ static bool answer_and_compare(struct apus_dp_writer_state *s, bool is_even)
 	const struct apus_dp_leaders before = d->leaders;
 	bool lags = false;
 
+	s->net.report.lacked = 0;
 	if (!is_even) {
 		s->net.report.room_end =
 			d->subflow.sent_samples + 100 + (uint64_t)rand_r(&seed) % 1000;
@@ -99,7 +100,8 @@ static bool answer_and_compare(struct apus_dp_writer_state *s, bool is_even)
 	assert_int_equal(few.subflow.is_lacked, d->subflow.is_lacked);
 	d->leaders = few.leaders;
 	return before.is_valid &&
-	       before.states[APUS_DP_LEADS_ACKED] == few.leaders.states[APUS_DP_LEADS_ACKED];
+	       before.states[APUS_DP_LEADS_ACKED] == few.leaders.states[APUS_DP_LEADS_ACKED] &&
+	       before.states[APUS_DP_LEADS_LACKING] == few.leaders.states[APUS_DP_LEADS_LACKING];
 }
 
 static void run_rounds(uint32_t depth, fan_expression_fn *filter)
@@ -115,6 +117,12 @@ static void run_rounds(uint32_t depth, fan_expression_fn *filter)
 			round < 2; /* all say the same, in rising and then in falling order */
 		uint32_t changes = 0;
 
+		/* In the second round, all readers lack a sample until they answer. */
+		for (uint32_t n = 0; round == 1 && n < READERS; n++)
+			fan.writer->readers.states[n].net.report.lacked = 1;
+		if (round == 1)
+			apus_dp_writer_follow_readers(fan.writer, fan.writer->routes.destinations,
+						      NULL);
 		for (uint32_t n = 0; n < READERS; n++) {
 			struct apus_dp_writer_state *s =
 				&fan.writer->readers.states[round % 2 ? READERS - 1 - n : n];
