@@ -281,10 +281,14 @@ static void find_head(struct apus_dp_reader *r, const struct apus_dp_select *sel
 	while (!apus_dp_reader_sweep(r, now))
 		continue;
 	r->group.head = apus_dp_history_peek(h, select, APUS_DP_NONE, now);
-	if (!head_of(r))
-		apus_dp_roster_review(r, select->sample_states == APUS_SAMPLE_NOT_READ &&
-						 apus_dp_history_peek(h, &unread, APUS_DP_NONE,
-								      now) == APUS_DP_NONE);
+	if (head_of(r))
+		return;
+	apus_dp_roster_review(r, select->sample_states == APUS_SAMPLE_NOT_READ &&
+					 apus_dp_history_peek(h, &unread, APUS_DP_NONE, now) ==
+						 APUS_DP_NONE);
+	/* The end of an access does not visit this reader. */
+	if (r->events.is_inactive && h->first == APUS_DP_NONE)
+		apus_dp_reader_lower_event(r);
 }
 
 uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_select *select,

@@ -70,9 +70,7 @@ void apus_dp_roster_review(struct apus_dp_reader *r, bool is_all_read)
 	    apus_dp_inbox_is_sweeping(inbox))
 		return;
 	take_out(r);
-	if (is_empty)
-		apus_dp_reader_lower_event(r); /* as the end of an access would */
-	else
+	if (!is_empty)
 		APUS_DLIST_PUSH(roster_of(r)->quiet, r, group.roster_next, group.roster_link);
 	r->events.is_inactive = true;
 }
