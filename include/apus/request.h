@@ -69,7 +69,8 @@ APUS_API int apus_requester_call(struct apus_requester *requester, const void *r
 				 void *reply_out, int64_t timeout_ns);
 
 /**
- * Sends a request, which stays open until its reply is received or it is cancelled.
+ * Sends a request, which stays open until its reply is received or it is cancelled. Only matched
+ * repliers get it; see apus_requester_wait_replier().
  * Returns its sequence number (from 1), APUS_ELIMIT (max_pending), or an error of apus_write().
  */
 APUS_API int64_t apus_requester_send(struct apus_requester *requester, const void *request);
@@ -83,7 +84,8 @@ APUS_API int64_t apus_requester_send_encoded(struct apus_requester *requester,
  * Waits for the first reply to the open request `seq`, or to any open request if `seq` is 0, and
  * closes that request. `*reply_out` is as above.
  * Returns the sequence number of the request, APUS_ETIMEDOUT (the request stays open), APUS_ENOENT
- * (`seq` is not open), or an error of apus_take_next().
+ * (`seq` is not open), APUS_ELIMIT (the reader's max_samples, by default 1,024, limits the replies
+ * that wait in front of it), or an error of apus_take_next().
  */
 APUS_API int64_t apus_requester_receive(struct apus_requester *requester, int64_t seq,
 					void *reply_out, int64_t timeout_ns);

@@ -303,6 +303,11 @@ static int collect(struct apus_requester *rq, int64_t seq)
 		if (seq == 0 || seq == request->seq)
 			return 0;
 	}
+	if (taken == APUS_ELIMIT)
+		return apus_fail(
+			taken,
+			"requester \"%s\" holds max_samples replies; receive, cancel or return some, or raise it in the QoS of the replies",
+			rq->service.writer->topic);
 	return taken == 0 ? APUS_EAGAIN : taken;
 }
 

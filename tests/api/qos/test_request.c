@@ -172,6 +172,30 @@ static void replies_are_received_in_any_order(void **state)
 }
 
 /* The first request stays open, while later ones pass through all places and buckets. */
+static void too_many_waiting_replies_name_the_limit_and_stay(void **)
+{
+	struct apus_requester *rq;
+	struct apus_replier *rp;
+	struct route_pair p;
+	struct tick reply;
+
+	route_open(&p, ROUTE_SAME, DOMAIN, spawned);
+	rp = make_replier(&p, service);
+	rq = make_requester(&p, (struct service){.max_pending = 1025});
+	assert_int_equal(apus_requester_wait_replier(rq, PATIENT), 0);
+	for (uint32_t i = 1; i <= 1025; i++) {
+		assert_int_equal(apus_requester_send(rq, &(struct tick){0, i}), i);
+		assert_int_equal(serve_one(rp), 0);
+	}
+	assert_int_equal(apus_requester_receive(rq, 1025, &reply, PATIENT), APUS_ELIMIT);
+	assert_non_null(strstr(apus_last_error(APUS_ELIMIT), "max_samples"));
+	for (uint32_t i = 1; i <= 1025; i++)
+		assert_int_equal(apus_requester_receive(rq, 0, &reply, PATIENT), i);
+	apus_requester_destroy(rq);
+	apus_replier_destroy(rp);
+	route_close(&p);
+}
+
 static void open_requests_keep_their_age_and_replies_their_order(void **)
 {
 	enum { BATCH = 15 };
@@ -529,6 +553,7 @@ int main(void)
 		cmocka_unit_test(many_clients_and_an_idle_one),
 		cmocka_unit_test(a_crowd_of_local_requesters_can_send_at_once),
 		cmocka_unit_test(replies_are_received_in_any_order),
+		cmocka_unit_test(too_many_waiting_replies_name_the_limit_and_stay),
 		cmocka_unit_test(open_requests_keep_their_age_and_replies_their_order),
 		cmocka_unit_test(late_and_repeated_replies_are_discarded),
 		cmocka_unit_test(a_reply_waits_for_its_reader),
