@@ -117,7 +117,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "The DSCP of a writer's packets, from the highest rule that its "
 	     "TRANSPORT_PRIORITY reaches. Readers mark their acknowledgements by their own setting."),
 	WORD("send.ecn", "auto", "off | on | auto", shm_words, send_ecn,
-	     "Mark best-effort traffic as ECN-capable, so that fq_codel drops none of a burst "
+	     "Make packets for best-effort readers ECN-capable, so that fq_codel does not drop them "
 	     "([transports](../operate/transports.md#the-hosts-queue)). auto does so for private addresses and groups."),
 	TEXT("send.interfaces", "auto", "auto | one or two names", APUS_CTL_KIND_TEXT,
 	     send_interfaces,
