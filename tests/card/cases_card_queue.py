@@ -16,7 +16,7 @@ ADDRESSES = [f"10.77.0.{n}" for n in range(2, 6)]
 
 
 def carries(guest, what, mbit, size, count, hz, codel="", hosts=1):
-    """Every sample arrives in order, and the queue drops nothing. Returns the counters of the publisher and the queue."""
+    """Every sample arrives in order, and the queue drops nothing. Returns counters of the publisher and the queue."""
     def queue():
         return next(one for one in guest.shell("tc -j -s qdisc show dev eth1")[0] if one["kind"] == "fq_codel")
 
