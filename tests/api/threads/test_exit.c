@@ -175,12 +175,28 @@ static bool await_match(bool is_idle)
 	return own.writer->idle.promised;
 }
 
+/* A best-effort reader drops what comes before its own match. The test reports that match by a signal. */
+static bool needs_go_ahead(const char *end)
+{
+	return strstr(end, "best effort") && !strstr(end, "idle");
+}
+
+static sigset_t go_ahead(void)
+{
+	sigset_t signals;
+
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGUSR2);
+	return signals;
+}
+
 /* The arguments are the domain, worker.mode, writer.linger and the way to end. */
 static int run_job(char **argv)
 {
 	const char *const settings[] = {"domain", argv[1],          "worker.mode",
 					argv[2],  "writer.linger",  argv[3],
 					"shm",    shm_for(argv[4]), NULL};
+	const sigset_t signals = go_ahead();
 	pthread_t thread;
 
 	pair_is_left_open = true;
@@ -197,6 +213,8 @@ static int run_job(char **argv)
 		own.qos.batch_delay_ns = PATIENCE_NS;
 	}
 	if (pair_new_writer(&own, &own.writer) != 0 || !await_match(strstr(argv[4], "idle")))
+		return 1;
+	if (needs_go_ahead(argv[4]) && sigwait(&signals, &(int){0}) != 0)
 		return 1;
 	if (strcmp(argv[4], "idle") == 0)
 		return raise(SIGSTOP) || pair_write(&own, 7);
@@ -236,6 +254,7 @@ static int run_job(char **argv)
 static pid_t start(struct pair *p, const char *mode, const char *linger, const char *end,
 		   FILE *errors)
 {
+	const sigset_t signals = go_ahead();
 	char domain[16];
 	pid_t child;
 
@@ -249,10 +268,15 @@ static pid_t start(struct pair *p, const char *mode, const char *linger, const c
 	assert_int_equal(pair_new_reader(p, p->route.r, &p->reader), 0);
 	snprintf(domain, sizeof(domain), "%u", p->route.r->config.domain);
 	assert_non_null(errors);
+	assert_int_equal(pthread_sigmask(SIG_BLOCK, &signals, NULL), 0); /* the job inherits it */
 	child = fork();
 	if (child == 0) {
 		dup2(fileno(errors), STDERR_FILENO);
 		_exit(execl("/proc/self/exe", "job", domain, mode, linger, end, (char *)NULL));
+	}
+	if (needs_go_ahead(end)) {
+		assert_int_equal(apus_reader_wait_matched(p->reader, 1, PATIENCE_NS), 0);
+		assert_int_equal(kill(child, SIGUSR2), 0);
 	}
 	return child;
 }
