@@ -264,25 +264,32 @@ static void groups_are_heard(void **state)
 	apus_dp_queue_close(c);
 }
 
-/* Round trips of an awake thread make no system call, whatever thread makes them. */
+static uint64_t calls_of(struct apus_dp_queue **q)
+{
+	return count_of(&q[0]->counters.syscalls) + count_of(&q[1]->counters.syscalls);
+}
+
+/* Round trips of an awake thread make no system call, whatever thread makes them. Returns how many of 600
+ * datagrams have needed any. One can need many, while the woken thread waits for its core. */
 static void *round_trips(void *arg)
 {
 	struct apus_dp_queue **q = arg;
-	uint64_t calls = count_of(&q[0]->counters.syscalls) + count_of(&q[1]->counters.syscalls);
+	uintptr_t count = 0;
 	uint8_t byte = 7;
 	struct apus_dp_rx rx;
 
 	for (int i = 0; i < 300; i++)
 		for (int side = 0; side < 2; side++) {
 			struct apus_dp_tx tx = tx_of(addr_of(q[!side]), &byte, 1);
+			const uint64_t calls = calls_of(q);
 
 			assert_int_equal(apus_dp_queue_tx(q[side], &tx, 1), 1);
 			await(q[!side], 1, &rx);
 			assert_int_equal(rx.bytes[0], 7);
 			apus_dp_queue_release(q[!side], &rx, 1);
+			count += calls_of(q) != calls;
 		}
-	return (void *)(uintptr_t)(count_of(&q[0]->counters.syscalls) +
-				   count_of(&q[1]->counters.syscalls) - calls);
+	return (void *)count;
 }
 
 static void no_system_calls_from_any_thread(void **state)
@@ -297,10 +304,10 @@ static void no_system_calls_from_any_thread(void **state)
 	for (int i = 0; i < 3; i++) {
 		calls = round_trips(q);
 		assert_true((uintptr_t)calls <
-			    600); /* most: it may fall asleep on a busy machine */
+			    300); /* most: it may fall asleep on a busy machine */
 		assert_int_equal(pthread_create(&thread, NULL, round_trips, q), 0);
 		assert_int_equal(pthread_join(thread, &calls), 0);
-		assert_true((uintptr_t)calls < 600);
+		assert_true((uintptr_t)calls < 300);
 	}
 	apus_dp_queue_close(q[0]);
 	apus_dp_queue_close(q[1]);
