@@ -171,7 +171,6 @@ static void replies_are_received_in_any_order(void **state)
 	}
 }
 
-/* The first request stays open, while later ones pass through all places and buckets. */
 static void too_many_waiting_replies_name_the_limit_and_stay(void **)
 {
 	struct apus_requester *rq;
@@ -196,6 +195,7 @@ static void too_many_waiting_replies_name_the_limit_and_stay(void **)
 	route_close(&p);
 }
 
+/* The first request stays open, while later ones pass through all places and buckets. */
 static void open_requests_keep_their_age_and_replies_their_order(void **)
 {
 	enum { BATCH = 15 };
