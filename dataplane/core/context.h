@@ -60,9 +60,6 @@ struct apus_dp_worker_counters {
 	struct apus_dp_jitter jitter;
 };
 
-/** The values of send.ecn; see flow/ecn.h. */
-enum apus_dp_ecn { APUS_DP_ECN_OFF, APUS_DP_ECN_ON, APUS_DP_ECN_AUTO };
-
 /** Fixed parameters of a worker. */
 struct apus_dp_worker_config {
 	struct apus_dp_epoch *epoch; /* outlives the worker */
@@ -89,8 +86,8 @@ struct apus_dp_worker_config {
 	/* Readers of a group that ask for a sample, from which on it goes to the group; 0: never. */
 	uint32_t nack_group_readers;
 	uint32_t fixed_window_bytes; /* send.window_bytes; 0: windows adapt */
-	enum apus_dp_ecn ecn;
-	bool has_fixed_groups; /* multicast.fixed */
+	bool uses_ecn;               /* send.ecn; see flow/ecn.h */
+	bool has_fixed_groups;       /* multicast.fixed */
 	/* What a reader was sent is not sent again on request within this time: the request and the answer to
 	 * the one before have crossed (nackSuppressionDuration). */
 	int64_t nack_suppression_ns;

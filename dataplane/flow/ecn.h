@@ -10,15 +10,15 @@
  * makes CoDel mark. The exception is a path that competes with other traffic. Its window follows loss, so its packets
  * stay droppable.
  *
- * RFC 8085 allows such a rule only in a controlled network, and some paths of the Internet drop ECN-capable UDP. So by
- * default it applies only to addresses that the Internet does not route.
+ * Some tunnels and firewalls drop ECN-capable UDP. As in QUIC (RFC 9000 §13.4.2), a path is trusted until probes show
+ * that (control/participant/net/mtu.c).
  */
 #ifndef APUS_DATAPLANE_FLOW_ECN_H
 #define APUS_DATAPLANE_FLOW_ECN_H
 
 #include "dataplane/core/context.h"
 
-/** True if the datagrams of a worker's output are ECN-capable on their way to an address. `send.ecn` is not off. */
+/** True if the datagrams of a worker's output are ECN-capable on their way to an address. `send.ecn` is on. */
 bool apus_dp_is_ecn_capable(struct apus_dp_out *out, const struct apus_dp_addr *to);
 
 #endif

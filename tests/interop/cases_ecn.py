@@ -6,6 +6,8 @@ Method: a capture shows the ECN field of each datagram to the subscriber. tests/
 
 import functools
 import os
+import re
+import subprocess
 
 from cases_security import Keystore
 from cases_worker import Behind
@@ -39,6 +41,20 @@ def stream(wanted, options=lambda world: (), reader="apus", reliable=False, secu
         expect(count >= 20 if wanted == ECT_0 else count == 0, f"{count} datagrams are ECN-capable")
 
 
+def behind_firewall(reader):
+    with World(two_hosts=True) as world:
+        rule = "table ip t { chain in { type filter hook input priority 0; ip ecn ect0 counter drop; }; }"
+        world.start(["nft", rule], "nft", "b").wait()
+        no_shm = ("--set", "shm=off")
+        sub = world.sub(reader, "Square", count=100, timeout=60, reliable=False,
+                        extra=no_shm if reader == "apus" else ())
+        world.pub("apus", "Square", count=6000, matched=1, keep_all=True, rate=100, reliable=False, extra=no_shm)
+        expect(len(sub.finish()) >= 100, "too few samples")
+        rules = subprocess.run([*world.prefix("b"), "nft", "list", "ruleset"], capture_output=True, text=True,
+                               check=True).stdout
+        expect(re.search("packets [1-9]", rules), "the firewall has dropped nothing")
+
+
 def add(name, *words, **keywords):
     case("ecn/" + name, extended=name != "sockets")(functools.partial(stream, *words, **keywords))
 
@@ -53,3 +69,5 @@ add("to-cyclone", ECT_0, reader="cyclone")
 add("to-fastdds", ECT_0, reader="fastdds")
 add("reliable", NOT_ECT, reliable=True)
 add("off", NOT_ECT, lambda world: ("--set", "send.ecn=off"))
+for peer in ("apus", "cyclone", "fastdds"):
+    case("ecn/firewall-" + peer, extended=peer != "cyclone")(functools.partial(behind_firewall, peer))

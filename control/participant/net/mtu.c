@@ -3,8 +3,9 @@
  * Chooses the fragment size, and finds the size that the path to each reader carries
  * (policy/path_size.h, dataplane/core/path_mtu.h).
  *
- * A round of probes follows the first match, and each period in which long datagrams went to the host.
- * A small probe follows each large one that gets no answer, which tells a narrow path from a dead one.
+ * A round of probes follows the first match, and each period in which long or ECN-capable datagrams were due for the host.
+ * It tests the size, and then ECN. A small, plain probe follows each one that gets no answer, which tells a
+ * narrow path from a dead one.
  * Discovery itself uses the base size, so it needs no probes.
  */
 #include "control/participant/builtin/builtin.h"
@@ -28,7 +29,7 @@
 #define ECHO_NS (10 * APUS_NS_PER_MS)
 /* Other vendors may delay an ACKNACK. */
 #define ACKNACK_NS (150 * APUS_NS_PER_MS)
-/* ACKNACKs that prove a larger size, because a single one may have another cause. */
+/* ACKNACKs that prove more than is in use, because a single one may have another cause. */
 #define ACKNACKS_NEEDED 3
 /* The wait for a small probe doubles. After so many attempts the round is given up. */
 #define ATTEMPTS_MAX 8
@@ -38,6 +39,7 @@ struct apus_ctl_mtu {
 	struct apus_dp_path_sizes sizes; /* what the workers have */
 	uint64_t changes_seen;
 	bool has_news;
+	bool searches; /* for sizes; without pieces, only ECN is tested */
 };
 
 /* ---- sizes -------------------------------------------------------------------------------------- */
@@ -106,17 +108,17 @@ int apus_ctl_mtu_open(struct apus_participant *p)
 	const uint32_t count = piece_count(p), max_bytes = udp_payload(p, smallest_mtu(p));
 	const uint32_t usual_bytes =
 		udp_payload(p, p->config.ipv6 ? USUAL_MTU_IPV6 : USUAL_MTU_IPV4);
-	struct apus_ctl_mtu *m;
+	struct apus_ctl_mtu *m = p->net->mtu = calloc(1, sizeof(*m));
 
-	if (count == 1)
-		return 0;
-	m = p->net->mtu = calloc(1, sizeof(*m));
 	if (!m)
 		return APUS_ENOMEM;
 	m->first = (struct apus_ctl_path_size){.base_bytes = (uint16_t)udp_payload(p, BASE_MTU),
 					       .max_bytes = (uint16_t)max_bytes,
 					       .bytes = (uint16_t)MIN(usual_bytes, max_bytes)};
-	m->sizes.usual_bytes = m->sizes.group_bytes = m->first.bytes;
+	m->searches = count > 1;
+	m->sizes.usual_bytes = m->sizes.group_bytes = m->searches ? m->first.bytes : UINT32_MAX;
+	if (!m->searches)
+		return 0;
 	p->control->out.pack_bytes = m->first.base_bytes;
 	for (uint32_t i = 0; i < p->worker_count; i++) {
 		struct apus_dp_worker *w = p->workers[i];
@@ -150,40 +152,48 @@ static bool is_in_use(const struct apus_ctl_participant *peer, const struct apus
 }
 
 /* A datagram that goes on two networks must fit both. */
-static uint32_t least_bytes(const struct apus_participant *p,
-			    const struct apus_ctl_participant *peer)
+static struct apus_dp_host_size strictest(const struct apus_participant *p,
+					  const struct apus_ctl_participant *peer)
 {
-	uint32_t count, bytes = UINT32_MAX;
+	struct apus_dp_host_size host = {.bytes = UINT32_MAX};
+	uint32_t count;
 	const struct apus_ctl_address *all =
 		apus_ctl_discovery_addresses(p->discovery, peer, &count);
 
-	for (uint32_t i = 0; i < count; i++)
-		if (is_in_use(peer, &all[i]))
-			bytes = MIN(bytes, all[i].size.bytes);
-	return bytes;
+	for (uint32_t i = 0; i < count; i++) {
+		if (!is_in_use(peer, &all[i]))
+			continue;
+		if (p->net->mtu->searches)
+			host.bytes = MIN(host.bytes, all[i].size.bytes);
+		host.drops_ecn |= all[i].size.drops_ecn;
+	}
+	return host;
 }
 
 /* Only counts the hosts if `hosts` is NULL. */
 static struct apus_dp_path_sizes list_sizes(const struct apus_participant *p,
 					    struct apus_dp_host_size *hosts)
 {
-	struct apus_dp_path_sizes s = {.usual_bytes = p->net->mtu->first.bytes, .hosts = hosts};
+	struct apus_dp_path_sizes s = {.usual_bytes = p->net->mtu->sizes.usual_bytes,
+				       .hosts = hosts};
 	struct apus_ctl_address_cursor at = {0};
 	const struct apus_ctl_address *a;
 
 	while ((a = apus_ctl_discovery_next_address(p->discovery, &at))) {
-		uint32_t bytes;
+		struct apus_dp_host_size host;
 
 		if (!is_in_use(at.participant, a))
 			continue;
-		bytes = least_bytes(p, at.participant);
-		if (a->is_in_group && (!s.group_bytes || bytes < s.group_bytes))
-			s.group_bytes = bytes;
-		if (bytes != s.usual_bytes && hosts) {
-			memcpy(hosts[s.host_count].ip, a->addr.ip, sizeof(a->addr.ip));
-			hosts[s.host_count].bytes = bytes;
-		}
-		s.host_count += bytes != s.usual_bytes;
+		host = strictest(p, at.participant);
+		if (a->is_in_group && (!s.group_bytes || host.bytes < s.group_bytes))
+			s.group_bytes = host.bytes;
+		s.group_drops_ecn |= a->is_in_group && host.drops_ecn;
+		if (host.bytes == s.usual_bytes && !host.drops_ecn)
+			continue;
+		memcpy(host.ip, a->addr.ip, sizeof(host.ip));
+		if (hosts)
+			hosts[s.host_count] = host;
+		s.host_count++;
 	}
 	s.group_bytes = s.group_bytes ? s.group_bytes : s.usual_bytes;
 	return s;
@@ -246,21 +256,24 @@ static void share(const struct apus_participant *p, const struct apus_ctl_addres
 		if (other == a || other->token != a->token || !other->size.bytes)
 			continue;
 		other->size.bytes = a->size.bytes;
-		other->large_count = a->large_count;
+		other->size.drops_ecn = a->size.drops_ecn;
+		memcpy(other->demands, a->demands, sizeof(a->demands));
 		end_round(p, other, 1, now);
 	}
 }
 
-static uint32_t count_large(const struct apus_participant *p,
-			    const struct apus_ctl_participant *peer,
-			    const struct apus_ctl_address *a)
+/* True once for all demands since the last call. An address begins with one of each kind that can occur. */
+static bool take_demand(const struct apus_participant *p, const struct apus_ctl_participant *peer,
+			struct apus_ctl_address *a, enum apus_dp_demand kind)
 {
-	uint32_t sum = 0;
+	const uint32_t old_count = a->demands[kind];
 
+	a->demands[kind] = kind == APUS_DP_DEMAND_SIZE ? p->net->mtu->searches
+						       : p->workers[0]->config.uses_ecn;
 	for (uint32_t i = 0; i < p->worker_count; i++)
-		sum += apus_dp_path_large_count(&p->workers[i]->out.mtu, &peer->proof,
-						a->is_in_group);
-	return sum;
+		a->demands[kind] += apus_dp_path_demands(&p->workers[i]->out.mtu, kind,
+							 &peer->proof, a->is_in_group);
+	return a->demands[kind] != old_count;
 }
 
 void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_address *a,
@@ -282,26 +295,31 @@ void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_addres
 		return;
 	}
 	a->token = apus_ctl_token_of(p, &a->addr);
-	while ((known = apus_ctl_discovery_next_address(p->discovery, &at)))
-		if (known->token == a->token && known->size.bytes && known != a)
-			a->size.bytes = known->size.bytes;
-	apus_ctl_path_size_begin(&a->size);
+	while ((known = apus_ctl_discovery_next_address(p->discovery, &at))) {
+		if (known->token != a->token || !known->size.bytes || known == a)
+			continue;
+		a->size.bytes = known->size.bytes;
+		a->size.drops_ecn = known->size.drops_ecn;
+	}
 	schedule(p, a, apus_mono_now());
 	apus_dp_worker_wake(p->control);
 }
 
-static void note_answer(const struct apus_participant *p, struct apus_ctl_address *a, bool is_large,
-			struct apus_mono now)
+static void note_answer(const struct apus_participant *p, const struct apus_ctl_participant *peer,
+			struct apus_ctl_address *a, bool has_passed, struct apus_mono now)
 {
 	struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_SIZE];
-	const uint16_t old_bytes = a->size.bytes;
+	const struct apus_ctl_path_size old = a->size;
 
 	a->round_trip_ns = MIN(now.ns - probe->sent.ns, APUS_NS_PER_SEC);
 	a->is_probe_small = false;
 	a->size_answers = 0;
 	*probe = (struct apus_ctl_probe){0};
-	apus_ctl_path_size_note(&a->size, is_large);
-	p->net->mtu->has_news |= a->size.bytes != old_bytes;
+	apus_ctl_path_size_note(&a->size, has_passed);
+	p->net->mtu->has_news |= a->size.bytes != old.bytes || a->size.drops_ecn != old.drops_ecn;
+	if (!a->size.probe_bytes && old.probe_bytes != APUS_CTL_ECN_PROBE &&
+	    take_demand(p, peer, a, APUS_DP_DEMAND_ECN))
+		apus_ctl_path_size_begin_ecn(&a->size);
 	share(p, a, now);
 	if (a->size.probe_bytes)
 		schedule(p, a, now);
@@ -319,7 +337,7 @@ void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token)
 
 		if (a->probes[APUS_CTL_PROBE_SIZE].sent.ns &&
 		    (is_large || (a->is_probe_small && token == apus_ctl_size_token(a, true))))
-			note_answer(p, a, is_large, apus_mono_now());
+			note_answer(p, at.participant, a, is_large, apus_mono_now());
 	}
 }
 
@@ -336,9 +354,9 @@ static bool poll_acknack(const struct apus_participant *p, const struct apus_ctl
 		if (left_ns < 0)
 			return false;
 	} else if (a->is_probe_small ||
-		   (answer == APUS_CTL_ANSWERED && (a->size.probe_bytes == a->size.bytes ||
+		   (answer == APUS_CTL_ANSWERED && (apus_ctl_path_size_confirms(&a->size) ||
 						    ++a->size_answers >= ACKNACKS_NEEDED))) {
-		note_answer(p, a, !a->is_probe_small, now);
+		note_answer(p, peer, a, !a->is_probe_small, now);
 		if (!a->size.probe_bytes)
 			return true;
 	} else {
@@ -351,6 +369,17 @@ static bool poll_acknack(const struct apus_participant *p, const struct apus_ctl
 	return true;
 }
 
+/* Returns false if there is nothing to test. */
+static bool begin_round(const struct apus_participant *p, const struct apus_ctl_participant *peer,
+			struct apus_ctl_address *a)
+{
+	if (take_demand(p, peer, a, APUS_DP_DEMAND_SIZE))
+		apus_ctl_path_size_begin(&a->size);
+	else if (take_demand(p, peer, a, APUS_DP_DEMAND_ECN))
+		apus_ctl_path_size_begin_ecn(&a->size);
+	return a->size.probe_bytes;
+}
+
 void apus_ctl_mtu_probe(void *user, struct apus_ctl_participant *peer, struct apus_ctl_address *a,
 			struct apus_mono now)
 {
@@ -359,14 +388,9 @@ void apus_ctl_mtu_probe(void *user, struct apus_ctl_participant *peer, struct ap
 	const bool echoes = apus_ctl_participant_is_current(peer);
 	int64_t wait_ns;
 
-	if (!is_in_use(peer, a) ||
-	    (!a->size.probe_bytes && a->large_count == count_large(p, peer, a))) {
+	if (!is_in_use(peer, a) || (!a->size.probe_bytes && !begin_round(p, peer, a))) {
 		end_round(p, a, 0, now);
 		return;
-	}
-	if (!a->size.probe_bytes) {
-		a->large_count = count_large(p, peer, a);
-		apus_ctl_path_size_begin(&a->size);
 	}
 	if (probe->sent.ns && !echoes && poll_acknack(p, peer, a, now))
 		return;

@@ -29,7 +29,7 @@ static void enter_path(const struct apus_dp_writer *w, struct apus_dp_destinatio
 	    w->worker->config.queue->ops->drain_pause_ns)
 		path->drain_turn_bytes = FIRST_TURN_BYTES;
 	path->best_effort_count += d->best_effort != NULL;
-	if (d->best_effort && w->worker->config.ecn != APUS_DP_ECN_OFF)
+	if (d->best_effort && w->worker->config.uses_ecn)
 		w->worker->out.is_ecn_capable = apus_dp_is_ecn_capable;
 }
 

@@ -222,8 +222,7 @@ static void addresses_beyond_the_table_spread_over_its_paths(void **state)
 		assert_int_equal(paths.at[i].subflow_count, 3);
 }
 
-static bool is_ecn_capable(const char *ip, enum apus_dp_ecn setting, uint32_t best_effort_count,
-			   enum apus_dp_path_mode mode)
+static bool is_ecn_capable(const char *ip, uint32_t best_effort_count, enum apus_dp_path_mode mode)
 {
 	static struct apus_dp_paths paths;
 	static struct apus_dp_worker worker;
@@ -233,33 +232,26 @@ static bool is_ecn_capable(const char *ip, enum apus_dp_ecn setting, uint32_t be
 	assert_int_equal(inet_pton(addr.family, ip, addr.ip + (addr.family == AF_INET ? 12 : 0)),
 			 1);
 	worker.paths = &paths;
-	worker.config.ecn = setting;
 	path = apus_dp_path_to(&paths, &addr);
 	path->best_effort_count = best_effort_count;
 	path->congestion.mode = (uint8_t)mode;
 	return apus_dp_is_ecn_capable(&worker.out, &addr);
 }
 
-static void only_private_best_effort_paths_that_do_not_compete_use_ecn(void **state)
+static void only_best_effort_paths_that_do_not_compete_use_ecn(void **state)
 {
-	static const char *const private[] = {"10.255.0.1",  "172.31.255.1", "192.168.1.7",
-					      "100.127.0.1", "169.254.3.4",  "192.0.2.12",
-					      "239.255.0.1", "fd77::1",      "ff15::1"};
-	static const char *const others[] = {"11.0.0.1",    "172.32.0.1", "192.169.0.1",
-					     "100.128.0.1", "127.0.0.1",  "2001:db9::1",
-					     "::1"};
+	static const char *const remote[] = {"10.255.0.1", "11.0.0.1",    "239.255.0.1",
+					     "fd77::1",    "2001:db9::1", "ff15::1"};
 
 	(void)state;
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(private); i++) {
-		assert_true(is_ecn_capable(private[i], APUS_DP_ECN_AUTO, 1, APUS_DP_PATH_FREE));
-		assert_true(is_ecn_capable(private[i], APUS_DP_ECN_AUTO, 1, APUS_DP_PATH_STEERING));
-		assert_false(is_ecn_capable(private[i], APUS_DP_ECN_ON, 1, APUS_DP_PATH_COMPETING));
-		assert_false(is_ecn_capable(private[i], APUS_DP_ECN_ON, 0, APUS_DP_PATH_FREE));
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(remote); i++) {
+		assert_true(is_ecn_capable(remote[i], 1, APUS_DP_PATH_FREE));
+		assert_true(is_ecn_capable(remote[i], 1, APUS_DP_PATH_STEERING));
+		assert_false(is_ecn_capable(remote[i], 1, APUS_DP_PATH_COMPETING));
+		assert_false(is_ecn_capable(remote[i], 0, APUS_DP_PATH_FREE));
 	}
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(others); i++) {
-		assert_false(is_ecn_capable(others[i], APUS_DP_ECN_AUTO, 1, APUS_DP_PATH_FREE));
-		assert_true(is_ecn_capable(others[i], APUS_DP_ECN_ON, 1, APUS_DP_PATH_FREE));
-	}
+	assert_false(is_ecn_capable("127.0.0.1", 1, APUS_DP_PATH_FREE));
+	assert_false(is_ecn_capable("::1", 1, APUS_DP_PATH_FREE));
 }
 
 int main(void)
@@ -276,7 +268,7 @@ int main(void)
 		cmocka_unit_test(subflows_queue_by_priority_and_in_turn),
 		cmocka_unit_test(a_path_in_use_keeps_its_address),
 		cmocka_unit_test(addresses_beyond_the_table_spread_over_its_paths),
-		cmocka_unit_test(only_private_best_effort_paths_that_do_not_compete_use_ecn),
+		cmocka_unit_test(only_best_effort_paths_that_do_not_compete_use_ecn),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
