@@ -36,6 +36,7 @@ def stream(wanted, options=lambda world: (), reader="apus", reliable=False, secu
         seen = capture.tshark_fields(path, f"{source} && (rtps.sm.id == 0x09 || rtps.sm.id == 0x33)", fields)
         if reader == "apus":
             equal(next(ecn for ecn, port in seen if port == DATA_PORT), wanted, "ECN of the first sample")
+        if reader == "apus" and not secure:  # an encrypted probe of ECN looks like a sample
             equal({ecn for ecn, port in seen if port == DISCOVERY_PORT}, {NOT_ECT}, "ECN of discovery")
         count = sum(ecn == ECT_0 for ecn, _ in seen)
         expect(count >= 20 if wanted == ECT_0 else count == 0, f"{count} datagrams are ECN-capable")
