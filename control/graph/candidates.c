@@ -5,12 +5,13 @@
  * A counterpart concerns an endpoint if the two share a partition, or if their QoS or types conflict,
  * which is reported across partitions too. Each list of a group is therefore indexed twice:
  *
- * - Members with the same partition hash form a ring. Those with several partitions or a pattern share
- *   the hash 0, and are compared with every endpoint.
+ * - Each partition has a ring, and a member has an entry in the ring of each of its partitions. A member
+ *   with a pattern is in the ring ANYWHERE instead, which every search visits. So is one for whose
+ *   entries there is no memory.
  * - Members with the same terms hash are adjacent in the list. If only its partition keeps one of
  *   them from matching, the same holds for the others in other partitions, and the search skips them.
  *
- * g->index_table finds the last member of each ring and of each such run.
+ * g->index_table finds the last entry of each ring and the last member of each such run.
  */
 #include "control/graph/internal.h"
 
@@ -33,15 +34,24 @@ struct key {
 	bool is_writer, is_local;
 };
 
-static uint32_t partition_hash(const struct apus_wire_endpoint_record *record)
+#define ANYWHERE 0u
+
+/* Returns the number of hashes, or 0 if the record has a pattern. A name whose hash is ANYWHERE or
+ * that of another name only costs comparisons. */
+static uint32_t hash_partitions(const struct apus_wire_endpoint_record *record,
+				uint32_t hashes_out[APUS_WIRE_PARTITIONS_MAX])
 {
 	const char *names[APUS_WIRE_PARTITIONS_MAX];
-	const uint32_t count = apus_wire_endpoint_record_partitions(record, names);
-	const char *name = count ? names[0] : "";
+	uint32_t count = apus_wire_endpoint_record_partitions(record, names);
 
-	return count > 1 || apus_ctl_partition_is_pattern(name)
-		       ? 0
-		       : (uint32_t)XXH3_64bits(name, strlen(name));
+	if (count == 0)
+		names[count++] = "";
+	for (uint32_t i = 0; i < count; i++) {
+		if (apus_ctl_partition_is_pattern(names[i]))
+			return 0;
+		hashes_out[i] = (uint32_t)XXH3_64bits(names[i], strlen(names[i]));
+	}
+	return count;
 }
 
 /* Covers what apus_ctl_graph_peer_mismatch() reads of one side, except the type name and the partitions. */
@@ -56,9 +66,13 @@ static uint32_t terms_hash(const struct apus_ctl_endpoint *e)
 	return (uint32_t)XXH3_64bits_withSeed(&r->qos, sizeof(r->qos), hash);
 }
 
-static struct key key_of(const struct apus_ctl_endpoint *e, enum index_kind kind)
+/* `idx` is an entry for a ring, and an endpoint for a run. */
+static struct key key_of(const struct apus_ctl_graph *g, enum index_kind kind, uint32_t idx)
 {
-	return (struct key){e->group, kind == BY_TERMS ? e->terms_hash : e->partition_hash,
+	const struct apus_ctl_endpoint *e =
+		endpoint_at(g, kind == BY_TERMS ? idx : g->entries[idx].endpoint);
+
+	return (struct key){e->group, kind == BY_TERMS ? e->terms_hash : g->entries[idx].hash,
 			    (uint16_t)kind, e->is_writer, e->is_local};
 }
 
@@ -67,60 +81,76 @@ static uint32_t bits_of(const struct apus_ctl_graph *g, struct key key)
 	return apus_ctl_table_bits(XXH3_64bits_withSeed(&key, sizeof(key), g->config.hash_seed));
 }
 
-/* An endpoint can be last in its ring and in its run, and a table needs distinct slot numbers. */
-static uint32_t slot_of(const struct apus_ctl_endpoint *e, enum index_kind kind)
+/* Entries and endpoints share the table, which needs distinct slot numbers. */
+static uint32_t slot_of(enum index_kind kind, uint32_t idx)
 {
-	return 2 * e->idx + kind;
+	return 2 * idx + kind;
 }
 
-/* The last member of a ring or run, or NULL if it has none. */
-static struct apus_ctl_endpoint *last_of(const struct apus_ctl_graph *g, struct key key)
+/* The last entry of a ring or endpoint of a run, or APUS_CTL_NONE if it is empty. */
+static uint32_t last_of(const struct apus_ctl_graph *g, struct key key)
 {
 	uint32_t bits = bits_of(g, key), at = bits, slot;
 
 	while ((slot = apus_ctl_table_next(&g->index_table, bits, &at)) != APUS_CTL_TABLE_NONE) {
-		struct apus_ctl_endpoint *e = endpoint_at(g, slot / 2);
-		const struct key found = key_of(e, slot % 2);
+		const struct key found = key_of(g, slot % 2, slot / 2);
 
 		if (memcmp(&found, &key, sizeof(key)) == 0)
-			return e;
+			return slot / 2;
 	}
-	return NULL;
+	return APUS_CTL_NONE;
 }
 
-/* Either member may be NULL. */
-static void replace_last(struct apus_ctl_graph *g, struct key key,
-			 const struct apus_ctl_endpoint *old, const struct apus_ctl_endpoint *last)
+/* Either may be APUS_CTL_NONE. */
+static void replace_last(struct apus_ctl_graph *g, struct key key, uint32_t old, uint32_t last)
 {
 	const uint32_t bits = bits_of(g, key);
 
-	if (old)
-		apus_ctl_table_remove(&g->index_table, bits, slot_of(old, key.kind));
-	if (last)
-		apus_ctl_table_add(&g->index_table, bits, slot_of(last, key.kind));
+	if (old != APUS_CTL_NONE)
+		apus_ctl_table_remove(&g->index_table, bits, slot_of(key.kind, old));
+	if (last != APUS_CTL_NONE)
+		apus_ctl_table_add(&g->index_table, bits, slot_of(key.kind, last));
 }
 
-static void join_ring(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
+static void join_ring(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e, uint32_t hash)
 {
-	const struct key key = key_of(e, BY_PARTITION);
-	const struct apus_ctl_endpoint *last = last_of(g, key);
+	const struct key key = {e->group, hash, BY_PARTITION, e->is_writer, e->is_local};
+	const uint32_t last = last_of(g, key);
+	uint32_t idx = g->entry_free.first;
+	struct apus_ctl_ring_entry *entry;
 
-	e->partition_prev = last ? last->idx : e->idx;
-	e->partition_next = last ? last->partition_next : e->idx;
-	endpoint_at(g, e->partition_next)->partition_prev = e->idx;
-	endpoint_at(g, e->partition_prev)->partition_next = e->idx;
-	replace_last(g, key, last, e);
+	if (idx == APUS_CTL_NONE)
+		idx = g->entry_free.unused++;
+	else
+		g->entry_free.first = g->entries[idx].sibling;
+	entry = &g->entries[idx];
+	*entry = (struct apus_ctl_ring_entry){.endpoint = e->idx,
+					      .hash = hash,
+					      .next = last == APUS_CTL_NONE ? idx
+									    : g->entries[last].next,
+					      .prev = last == APUS_CTL_NONE ? idx : last,
+					      .sibling = e->first_entry};
+	g->entries[entry->next].prev = g->entries[entry->prev].next = idx;
+	g->extra_entry_count += entry->sibling != APUS_CTL_NONE;
+	e->first_entry = idx;
+	replace_last(g, key, last, idx);
 }
 
-static void leave_ring(struct apus_ctl_graph *g, const struct apus_ctl_endpoint *e)
+/* Frees the first entry of an endpoint. */
+static void leave_ring(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 {
-	const struct key key = key_of(e, BY_PARTITION);
-	struct apus_ctl_endpoint *prev = endpoint_at(g, e->partition_prev);
+	const uint32_t idx = e->first_entry;
+	const struct key key = key_of(g, BY_PARTITION, idx);
+	struct apus_ctl_ring_entry *entry = &g->entries[idx];
 
-	prev->partition_next = e->partition_next;
-	endpoint_at(g, e->partition_next)->partition_prev = prev->idx;
-	if (last_of(g, key) == e)
-		replace_last(g, key, e, prev == e ? NULL : prev);
+	g->entries[entry->prev].next = entry->next;
+	g->entries[entry->next].prev = entry->prev;
+	if (last_of(g, key) == idx)
+		replace_last(g, key, idx, entry->prev == idx ? APUS_CTL_NONE : entry->prev);
+	g->extra_entry_count -= entry->sibling != APUS_CTL_NONE;
+	e->first_entry = entry->sibling;
+	entry->sibling = g->entry_free.first;
+	g->entry_free.first = idx;
 }
 
 /* The link that leads from a member of the list of `e` to the next member. APUS_CTL_NONE is the head. */
@@ -140,39 +170,49 @@ static uint32_t *prev_link(struct apus_ctl_graph *g, const struct apus_ctl_endpo
 
 static void join_run(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 {
-	const struct key key = key_of(e, BY_TERMS);
-	const struct apus_ctl_endpoint *last = last_of(g, key);
+	const struct key key = key_of(g, BY_TERMS, e->idx);
+	const uint32_t last = last_of(g, key);
 
-	e->group_prev = last ? last->idx : *prev_link(g, e, APUS_CTL_NONE);
+	e->group_prev = last == APUS_CTL_NONE ? *prev_link(g, e, APUS_CTL_NONE) : last;
 	e->group_next = *next_link(g, e, e->group_prev);
 	*next_link(g, e, e->group_prev) = e->idx;
 	*prev_link(g, e, e->group_next) = e->idx;
-	replace_last(g, key, last, e);
+	replace_last(g, key, last, e->idx);
 }
 
 static void leave_run(struct apus_ctl_graph *g, const struct apus_ctl_endpoint *e)
 {
-	const struct key key = key_of(e, BY_TERMS);
-	const struct apus_ctl_endpoint *prev =
-		e->group_prev == APUS_CTL_NONE ? NULL : endpoint_at(g, e->group_prev);
+	const struct key key = key_of(g, BY_TERMS, e->idx);
+	const bool is_first = e->group_prev == APUS_CTL_NONE ||
+			      endpoint_at(g, e->group_prev)->terms_hash != e->terms_hash;
 
 	*next_link(g, e, e->group_prev) = e->group_next;
 	*prev_link(g, e, e->group_next) = e->group_prev;
-	if (last_of(g, key) == e)
-		replace_last(g, key, e, prev && prev->terms_hash == e->terms_hash ? prev : NULL);
+	if (last_of(g, key) == e->idx)
+		replace_last(g, key, e->idx, is_first ? APUS_CTL_NONE : e->group_prev);
 }
 
 void apus_ctl_graph_index(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 {
-	e->partition_hash = partition_hash(e->record);
+	uint32_t hashes[APUS_WIRE_PARTITIONS_MAX];
+	const uint32_t count = hash_partitions(e->record, hashes);
+
+	e->first_entry = APUS_CTL_NONE;
+	if (count && apus_ctl_graph_make_entry_room(g, g->extra_entry_count + count - 1,
+						    !e->is_local) == APUS_CTL_HAS_ROOM) {
+		for (uint32_t i = 0; i < count; i++)
+			join_ring(g, e, hashes[i]);
+	} else {
+		join_ring(g, e, ANYWHERE);
+	}
 	e->terms_hash = terms_hash(e);
-	join_ring(g, e);
 	join_run(g, e);
 }
 
-void apus_ctl_graph_unindex(struct apus_ctl_graph *g, const struct apus_ctl_endpoint *e)
+void apus_ctl_graph_unindex(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e)
 {
-	leave_ring(g, e);
+	while (e->first_entry != APUS_CTL_NONE)
+		leave_ring(g, e);
 	leave_run(g, e);
 }
 
@@ -182,8 +222,9 @@ struct search {
 	struct apus_ctl_graph *graph;
 	const struct apus_wire_endpoint_record *record;
 	const struct apus_ctl_endpoint *self; /* NULL: the record is not admitted yet */
-	uint32_t partition_hash;
-	uint32_t count; /* of graph->verdicts */
+	const uint32_t *hashes;               /* of its partitions */
+	uint32_t hash_count;                  /* 0: it has a pattern */
+	uint32_t count;                       /* of graph->verdicts */
 	bool is_unsorted;
 };
 
@@ -195,15 +236,18 @@ static int by_rank(const void *a, const void *b, void *graph)
 	return (x > y) - (x < y);
 }
 
-/* Records the result for one counterpart. Returns false, and records nothing, if only their
- * partitions keep the two apart. */
-static bool compare(struct search *s, const struct apus_ctl_endpoint *other)
+/* Records the result for one counterpart, unless this search has met it before. Returns false, and
+ * records nothing, if it is new and only their partitions keep the two apart. */
+static bool compare(struct search *s, struct apus_ctl_endpoint *other)
 {
 	struct apus_ctl_graph *g = s->graph;
 	const bool is_writer = s->record->is_writer;
 	struct apus_ctl_verdict *out = &g->verdicts[s->count];
 	int policy;
 
+	if (other->last_search == g->searches)
+		return true;
+	other->last_search = g->searches;
 	if (s->self &&
 	    apus_ctl_graph_match(g, is_writer ? s->self : other, is_writer ? other : s->self))
 		return true;
@@ -225,54 +269,48 @@ static bool compare(struct search *s, const struct apus_ctl_endpoint *other)
 
 static void search_ring(struct search *s, struct key key)
 {
-	const struct apus_ctl_endpoint *last = last_of(s->graph, key), *other = last;
+	const struct apus_ctl_graph *g = s->graph;
+	const uint32_t last = last_of(g, key);
+	uint32_t idx = last;
 
-	if (!last)
+	if (last == APUS_CTL_NONE)
 		return;
 	do {
-		other = endpoint_at(s->graph, other->partition_next);
-		(void)compare(s, other);
-	} while (other != last);
-}
-
-/* Compares the members of a list that are in another single partition, as far as they may conflict. */
-static void search_conflicts(struct search *s, uint32_t idx)
-{
-	while (idx != APUS_CTL_NONE) {
-		const struct apus_ctl_endpoint *other = endpoint_at(s->graph, idx);
-
-		if (other->partition_hash && other->partition_hash != s->partition_hash &&
-		    !compare(s, other))
-			other = last_of(s->graph, key_of(other, BY_TERMS));
-		idx = other->group_next;
-	}
+		idx = g->entries[idx].next;
+		(void)compare(s, endpoint_at(g, g->entries[idx].endpoint));
+	} while (idx != last);
 }
 
 static void search_counterparts(struct search *s, uint32_t group, bool are_local)
 {
-	const bool are_writers = !s->record->is_writer;
-	uint32_t idx = s->graph->groups[group].first[are_writers][are_local];
+	const struct apus_ctl_graph *g = s->graph;
+	struct key key = {group, ANYWHERE, BY_PARTITION, !s->record->is_writer, are_local};
+	uint32_t idx = g->groups[group].first[key.is_writer][are_local];
 
-	if (!s->partition_hash) {
-		for (; idx != APUS_CTL_NONE; idx = endpoint_at(s->graph, idx)->group_next)
-			(void)compare(s, endpoint_at(s->graph, idx));
-	} else if (idx != APUS_CTL_NONE) {
-		search_ring(s, (struct key){group, s->partition_hash, BY_PARTITION, are_writers,
-					    are_local});
-		search_ring(s, (struct key){group, 0, BY_PARTITION, are_writers, are_local});
-		search_conflicts(s, idx);
+	if (idx == APUS_CTL_NONE)
+		return;
+	search_ring(s, key);
+	for (uint32_t i = 0; i < s->hash_count; i++) {
+		key.hash = s->hashes[i];
+		search_ring(s, key);
 	}
+	/* The other members can only conflict, unless a pattern of the record covers them. */
+	for (; idx != APUS_CTL_NONE; idx = endpoint_at(g, idx)->group_next)
+		if (!compare(s, endpoint_at(g, idx)) && s->hash_count)
+			idx = last_of(g, key_of(g, BY_TERMS, idx));
 }
 
 uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,
 			      const struct apus_wire_endpoint_record *record, bool is_local,
 			      const struct apus_ctl_endpoint *self)
 {
-	struct search s = {.graph = g, .record = record, .self = self};
+	uint32_t hashes[APUS_WIRE_PARTITIONS_MAX];
+	struct search s = {.graph = g, .record = record, .self = self, .hashes = hashes};
 
 	if (group == APUS_CTL_NONE)
 		return 0;
-	s.partition_hash = partition_hash(record);
+	s.hash_count = hash_partitions(record, hashes);
+	g->searches++;
 	search_counterparts(&s, group, true);
 	if (is_local)
 		search_counterparts(&s, group, false);

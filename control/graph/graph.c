@@ -51,7 +51,7 @@ static void begin_lists(struct apus_ctl_graph *g)
 {
 	g->participant_free.first = g->endpoint_free.first = APUS_CTL_NONE;
 	g->group_free.first = g->match_free.first = APUS_CTL_NONE;
-	g->own_free.first = g->shared_free.first = APUS_CTL_NONE;
+	g->own_free.first = g->shared_free.first = g->entry_free.first = APUS_CTL_NONE;
 	g->participant_first = g->participant_last = APUS_CTL_NONE;
 	g->dirty_first = g->dirty_last = g->held_last = APUS_CTL_NONE;
 	memset(g->first, 0xff, sizeof(g->first));

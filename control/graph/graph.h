@@ -270,10 +270,10 @@ struct apus_ctl_endpoint {
 	uint32_t group_next, group_prev; /**< same topic, type, kind and side */
 
 	/* The index of its group; see candidates.c. */
-	uint32_t partition_next, partition_prev;
-	uint32_t partition_hash; /**< of its only partition; 0: it has several, or a pattern */
-	uint32_t terms_hash;     /**< of all else that decides whether it matches */
-	uint64_t rank;           /**< local endpoints first, then by order of admission */
+	uint32_t first_entry; /**< of its entries in the rings of partitions */
+	uint32_t terms_hash;  /**< of all else that decides whether it matches */
+	uint64_t last_search; /**< the latest one that compared it */
+	uint64_t rank;        /**< local endpoints first, then by order of admission */
 };
 
 /** SPDP is matched with Discovery Servers only, and reliable with them. */

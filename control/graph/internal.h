@@ -66,6 +66,14 @@ struct apus_ctl_group_place {
 	uint32_t topic_bits;
 };
 
+/** An endpoint's place in the ring of one partition. See candidates.c. */
+struct apus_ctl_ring_entry {
+	uint32_t endpoint;
+	uint32_t hash; /* of the name */
+	uint32_t next, prev;
+	uint32_t sibling; /* the endpoint's next entry, or the next free one */
+};
+
 /** What a candidate came to, between counting and committing. */
 struct apus_ctl_verdict {
 	uint32_t idx;
@@ -78,7 +86,7 @@ struct apus_ctl_graph {
 
 	uint32_t room[APUS_CTL_LIMITS]; /* room.c */
 	uint64_t charged_bytes;
-	uint32_t shared_capacity, group_capacity, verdict_capacity;
+	uint32_t shared_capacity, group_capacity, verdict_capacity, entry_capacity;
 
 	struct apus_ctl_slots participants; /* [0] is ourselves */
 	uint32_t participant_count;         /* remote ones */
@@ -105,8 +113,13 @@ struct apus_ctl_graph {
 	struct apus_ctl_group *groups;
 	struct apus_ctl_free group_free;
 	struct apus_ctl_table group_table;
-	struct apus_ctl_table index_table; /* candidates.c */
 	uint64_t admissions;
+
+	struct apus_ctl_table index_table; /* candidates.c */
+	struct apus_ctl_ring_entry *entries;
+	struct apus_ctl_free entry_free;
+	uint32_t extra_entry_count, extra_entry_room; /* beyond one for each endpoint */
+	uint64_t searches;
 
 	struct apus_ctl_match *matches;
 	uint32_t match_capacity; /* built-in ones included */
@@ -170,6 +183,9 @@ void apus_ctl_graph_close_tables(struct apus_ctl_graph *g);
 /** Makes the tables hold `count` of a kind. Matches, groups and verdicts may move. */
 enum apus_ctl_room apus_ctl_graph_make_room(struct apus_ctl_graph *g, enum apus_ctl_limit which,
 					    uint32_t count, bool is_for_peer);
+/** Makes room for `count` ring entries beyond one for each endpoint. The entries may move. */
+enum apus_ctl_room apus_ctl_graph_make_entry_room(struct apus_ctl_graph *g, uint32_t count,
+						  bool is_for_peer);
 uint32_t apus_ctl_graph_limit(const struct apus_ctl_graph *g, enum apus_ctl_limit which);
 
 /* ---- graph/candidates.c ---- */
@@ -177,7 +193,7 @@ uint32_t apus_ctl_graph_limit(const struct apus_ctl_graph *g, enum apus_ctl_limi
 /** Enters an endpoint with its record and group into the group's list and index. Room is certain. */
 void apus_ctl_graph_index(struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint);
 /** Undoes that. The endpoint may have another record by now. */
-void apus_ctl_graph_unindex(struct apus_ctl_graph *g, const struct apus_ctl_endpoint *endpoint);
+void apus_ctl_graph_unindex(struct apus_ctl_graph *g, struct apus_ctl_endpoint *endpoint);
 /** Compares a record with its candidates, into g->verdicts in order of rank; returns their number. With `self`, pairs already
  *  matched are left out. is_local: the record is of a local endpoint. */
 uint32_t apus_ctl_graph_judge(struct apus_ctl_graph *g, uint32_t group,

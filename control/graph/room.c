@@ -19,6 +19,8 @@
 #define REMOTE_SHARE_DIVISOR 4
 /* With so many unvalidated participants, the room for participants does not grow. */
 #define UNVALIDATED_MAX 1024u
+/* This keeps the slot numbers of the index within 32 bits. */
+#define EXTRA_ENTRIES_MAX (1u << 24)
 
 /* What a slot costs outside the graph, rounded up: in discovery and the built-in endpoints, in the
  * publisher and the workers, and in snapshots. */
@@ -73,8 +75,9 @@ static uint64_t bytes_of(const struct apus_ctl_graph_config *c,
 				 PARTICIPANT_EXTRA_BYTES) +
 	       n.endpoints * (sizeof(struct apus_ctl_endpoint) + sizeof(struct apus_ctl_verdict) +
 			      HASHED_BYTES) +
-	       user_slots(room) * (sizeof(struct apus_ctl_group) +
-				   sizeof(union apus_ctl_shared_slot) + 4 * HASHED_BYTES) +
+	       user_slots(room) *
+		       (sizeof(struct apus_ctl_group) + sizeof(struct apus_ctl_ring_entry) +
+			sizeof(union apus_ctl_shared_slot) + 4 * HASHED_BYTES) +
 	       n.owns * (sizeof(struct apus_ctl_own) + OWN_EXTRA_BYTES) +
 	       n.matches * (sizeof(struct apus_ctl_match) + HASHED_BYTES + MATCH_EXTRA_BYTES);
 }
@@ -85,6 +88,13 @@ uint64_t apus_ctl_graph_first_bytes(const struct apus_ctl_graph_config *config)
 
 	first_room(config, room);
 	return bytes_of(config, room);
+}
+
+/* Each endpoint has one ring entry for certain, and may be last in a ring and in a run. */
+static bool reserve_index(struct apus_ctl_graph *g, uint32_t users, uint32_t extra_entries)
+{
+	return APUS_FRESH_RESERVE(g->entries, g->entry_capacity, users + extra_entries) &&
+	       apus_ctl_table_reserve(&g->index_table, 2 * users + extra_entries);
 }
 
 /* After a failure some tables are larger than they need to be, which does no harm. */
@@ -107,7 +117,7 @@ static bool reserve_tables(struct apus_ctl_graph *g, const uint32_t room[APUS_CT
 	       apus_ctl_table_reserve(&g->participant_table, n.participants) &&
 	       apus_ctl_table_reserve(&g->endpoint_table, n.endpoints) &&
 	       apus_ctl_table_reserve(&g->group_table, users) &&
-	       apus_ctl_table_reserve(&g->index_table, 2 * users) &&
+	       reserve_index(g, users, g->extra_entry_room) &&
 	       apus_ctl_table_reserve(&g->shared_table, records) &&
 	       apus_ctl_table_reserve(&g->match_table, n.matches);
 }
@@ -129,6 +139,7 @@ void apus_ctl_graph_close_tables(struct apus_ctl_graph *g)
 	apus_fresh_free(g->groups, g->group_capacity, sizeof(*g->groups));
 	apus_fresh_free(g->matches, g->match_capacity, sizeof(*g->matches));
 	apus_fresh_free(g->verdicts, g->verdict_capacity, sizeof(*g->verdicts));
+	apus_fresh_free(g->entries, g->entry_capacity, sizeof(*g->entries));
 	apus_ctl_table_fini(&g->participant_table);
 	apus_ctl_table_fini(&g->endpoint_table);
 	apus_ctl_table_fini(&g->group_table);
@@ -148,10 +159,19 @@ static bool has_too_many_unvalidated(const struct apus_ctl_graph *g)
 	return count >= UNVALIDATED_MAX;
 }
 
+static bool charge(const struct apus_ctl_graph *g, uint64_t bytes, bool is_for_peer)
+{
+	struct apus_budget *budget = g->config.budget;
+
+	if (is_for_peer && budget &&
+	    g->charged_bytes + bytes > budget->limit_bytes / REMOTE_SHARE_DIVISOR)
+		return false;
+	return apus_budget_charge(budget, bytes);
+}
+
 static enum apus_ctl_room grow(struct apus_ctl_graph *g, enum apus_ctl_limit which, uint32_t count,
 			       bool is_for_peer)
 {
-	struct apus_budget *budget = g->config.budget;
 	uint32_t room[APUS_CTL_LIMITS];
 	struct apus_ctl_graph_slots slots;
 	uint64_t bytes;
@@ -160,14 +180,11 @@ static enum apus_ctl_room grow(struct apus_ctl_graph *g, enum apus_ctl_limit whi
 	room[which] = count;
 	slots = slots_of(&g->config, room);
 	bytes = bytes_of(&g->config, room) - bytes_of(&g->config, g->room);
-	if (is_for_peer && budget &&
-	    g->charged_bytes + bytes > budget->limit_bytes / REMOTE_SHARE_DIVISOR)
-		return APUS_CTL_AT_BUDGET;
-	if (!apus_budget_charge(budget, bytes))
+	if (!charge(g, bytes, is_for_peer))
 		return APUS_CTL_AT_BUDGET;
 	if (!reserve_tables(g, room) ||
 	    (g->config.reserve && !g->config.reserve(g->config.reserve_user, &slots))) {
-		apus_budget_refund(budget, bytes);
+		apus_budget_refund(g->config.budget, bytes);
 		return APUS_CTL_NO_MEMORY;
 	}
 	g->charged_bytes += bytes;
@@ -195,6 +212,28 @@ enum apus_ctl_room apus_ctl_graph_make_room(struct apus_ctl_graph *g, enum apus_
 		if (result == APUS_CTL_HAS_ROOM || step < room)
 			return result;
 	}
+}
+
+enum apus_ctl_room apus_ctl_graph_make_entry_room(struct apus_ctl_graph *g, uint32_t count,
+						  bool is_for_peer)
+{
+	const uint32_t room = g->extra_entry_room, wanted = 2 * room > count ? 2 * room : count;
+	const uint64_t bytes =
+		(uint64_t)(wanted - room) * (sizeof(struct apus_ctl_ring_entry) + HASHED_BYTES);
+
+	if (count <= room)
+		return APUS_CTL_HAS_ROOM;
+	if (wanted > EXTRA_ENTRIES_MAX)
+		return APUS_CTL_AT_LIMIT;
+	if (!charge(g, bytes, is_for_peer))
+		return APUS_CTL_AT_BUDGET;
+	if (!reserve_index(g, user_slots(g->room), wanted)) {
+		apus_budget_refund(g->config.budget, bytes);
+		return APUS_CTL_NO_MEMORY;
+	}
+	g->charged_bytes += bytes;
+	g->extra_entry_room = wanted;
+	return APUS_CTL_HAS_ROOM;
 }
 
 uint32_t apus_ctl_graph_limit(const struct apus_ctl_graph *g, enum apus_ctl_limit which)
