@@ -179,7 +179,21 @@ static int compile_range(struct apus_ctl_filter_compiler *c, uint16_t field,
 
 /* ---- lists ------------------------------------------------------------------------------------- */
 
-static int compare_keys(const void *a, const void *b)
+/* A watch list comes in order, and is compiled again at each change. */
+static void sort(void *items, size_t count, size_t item_bytes,
+		 int (*order)(const void *, const void *, void *), void *context)
+{
+	const char *item = items;
+
+	for (size_t i = 1; i < count; i++, item += item_bytes) {
+		if (order(item, item + item_bytes, context) > 0) {
+			qsort_r(items, count, item_bytes, order, context);
+			return;
+		}
+	}
+}
+
+static int compare_keys(const void *a, const void *b, void *)
 {
 	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
 
@@ -191,7 +205,7 @@ static uint32_t sort_keys(uint64_t *keys, uint32_t count)
 {
 	uint32_t kept = 0;
 
-	qsort(keys, count, sizeof(*keys), compare_keys);
+	sort(keys, count, sizeof(*keys), compare_keys, NULL);
 	for (uint32_t i = 0; i < count; i++)
 		if (kept == 0 || keys[kept - 1] != keys[i])
 			keys[kept++] = keys[i];
@@ -275,7 +289,7 @@ static int compile_texts(struct apus_ctl_filter_compiler *c, uint16_t field,
 			return result;
 		texts[i] = (struct apus_dp_text){text.at, text.length};
 	}
-	qsort_r(texts, leaf->item_count, sizeof(*texts), compare_texts, c->operands.pool);
+	sort(texts, leaf->item_count, sizeof(*texts), compare_texts, c->operands.pool);
 	t = add_test(c, leaf->item_count == 1 ? APUS_DP_TEXT : APUS_DP_TEXTS, field);
 	t->accept = APUS_DP_EQUAL;
 	t->low = leaf->item_count == 1 ? texts[0].at : (uint64_t)at;

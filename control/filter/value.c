@@ -11,6 +11,7 @@
  */
 #include "control/filter/internal.h"
 
+#include <float.h>
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +19,7 @@
 
 #define DOUBLE_INFINITY (UINT64_C(0x7ff) << 52)
 #define SIGN_BIT        (UINT64_C(1) << 63)
+#define UINT64_DIGITS   19 /* so many decimal digits always fit */
 
 static uint64_t bits_of(double value)
 {
@@ -58,6 +60,13 @@ static unsigned __int128 magnitude_of(const char *digits, uint32_t length, bool 
 	unsigned __int128 value = 0;
 
 	*hex_out = hex;
+	if (!hex && length <= UINT64_DIGITS) {
+		uint64_t small = 0;
+
+		for (uint32_t i = 0; i < length; i++)
+			small = small * 10 + (uint64_t)(digits[i] - '0');
+		return small;
+	}
 	for (uint32_t i = hex ? 2 : 0; i < length; i++) {
 		char c = digits[i];
 		uint32_t digit = c <= '9' ? (uint32_t)(c - '0') : (uint32_t)((c | 0x20) - 'a' + 10);
@@ -105,6 +114,11 @@ static void place_near(unsigned __int128 magnitude, struct apus_ctl_filter_numbe
 	__int128 floor;
 	bool fraction;
 
+	if (magnitude >> DBL_MANT_DIG == 0) { /* a double holds it exactly */
+		n->bits = bits_of((double)(int64_t)magnitude);
+		n->beside = 0;
+		return;
+	}
 	n->bits = bits_of((double)magnitude);
 	apus_dp_split_double(n->bits, &floor, &fraction);
 	n->beside = (int8_t)(((__int128)magnitude > floor) - ((__int128)magnitude < floor));
