@@ -32,6 +32,7 @@
 
 struct key {
 	char *literal; /* in SQL */
+	size_t bytes;
 	bool is_added;
 };
 
@@ -158,20 +159,39 @@ static char *make_literal(const struct apus_ctl_watch_list *list, const char *ke
 	return literal;
 }
 
+/* Numbers without a sign come in the order of their values, which spares the compiler its sort. */
 static int compare_keys(const void *a, const void *b)
 {
-	return strcmp(((const struct key *)a)->literal, ((const struct key *)b)->literal);
+	const struct key *x = a, *y = b;
+
+	if (x->bytes != y->bytes && *x->literal != '\'' && *y->literal != '\'')
+		return x->bytes < y->bytes ? -1 : 1;
+	return strcmp(x->literal, y->literal);
 }
 
-/* Frees a set, except the literals that `kept` shares with it. */
-static void free_keys(struct keys keys, struct keys kept)
+/* The number of keys that come before `key`. */
+static size_t position_of(struct keys keys, const struct key *key)
 {
-	for (size_t i = 0, k = 0; i < keys.count; i++) {
-		while (k < kept.count && compare_keys(&kept.at[k], &keys.at[i]) < 0)
-			k++;
-		if (k == kept.count || kept.at[k].literal != keys.at[i].literal)
-			free(keys.at[i].literal);
+	size_t low = 0, high = 1;
+
+	/* The search widens from the front, so that merging two long lists is linear. */
+	for (; high <= keys.count && compare_keys(&keys.at[high - 1], key) < 0; high *= 2)
+		low = high;
+	for (high = high > keys.count ? keys.count : high - 1; low < high;) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (compare_keys(&keys.at[middle], key) < 0)
+			low = middle + 1;
+		else
+			high = middle;
 	}
+	return low;
+}
+
+static void free_keys(struct keys keys)
+{
+	for (size_t i = 0; i < keys.count; i++)
+		free(keys.at[i].literal);
 	free(keys.at);
 }
 
@@ -193,6 +213,7 @@ static int make_keys(const struct apus_ctl_watch_list *list, const char *const *
 		out->at[out->count].literal = make_literal(list, texts[out->count]);
 		if (!out->at[out->count].literal)
 			return APUS_ENOMEM;
+		out->at[out->count].bytes = strlen(out->at[out->count].literal);
 	}
 	qsort(out->at, count, sizeof(*out->at), compare_keys);
 	for (size_t i = 0; i < count; i++) {
@@ -205,25 +226,34 @@ static int make_keys(const struct apus_ctl_watch_list *list, const char *const *
 	return 0;
 }
 
-/* Fills `next`, which shares the literals. Returns the number of new keys. */
-static size_t merge(struct keys old, struct keys given, enum edit edit, struct keys *next)
+/* Moves the first `count` keys of one set to the end of another. */
+static void move_keys(struct keys *to, struct keys *from, size_t count)
 {
+	memcpy(to->at + to->count, from->at, count * sizeof(*to->at));
+	to->count += count;
+	from->at += count;
+	from->count -= count;
+}
+
+/* Appends each old key to `next` or `removed`, which share the literals. The given keys that are new
+ * join `next`, and get `is_added` in both sets. Returns their number. */
+static size_t merge(struct keys old, struct keys given, enum edit edit, struct keys *next,
+		    struct keys *removed)
+{
+	struct keys *unnamed = edit == REPLACE ? removed : next;
 	size_t added = 0;
 
-	for (size_t i = 0, k = 0; i < old.count || k < given.count;) {
-		const int order = i == old.count     ? 1
-				  : k == given.count ? -1
-						     : compare_keys(&old.at[i], &given.at[k]);
-
-		if (order > 0 && edit != REMOVE) {
-			next->at[next->count++] = (struct key){given.at[k].literal, true};
+	for (struct key *key = given.at; key < given.at + given.count; key++) {
+		move_keys(unnamed, &old, position_of(old, key));
+		if (old.count && compare_keys(old.at, key) == 0) {
+			move_keys(edit == REMOVE ? removed : next, &old, 1);
+		} else if (edit != REMOVE) {
+			key->is_added = true;
+			next->at[next->count++] = *key;
 			added++;
-		} else if (order <= 0 && edit != (order ? REPLACE : REMOVE)) {
-			next->at[next->count++] = old.at[i];
 		}
-		i += order <= 0;
-		k += order >= 0;
 	}
+	move_keys(unnamed, &old, old.count);
 	return added;
 }
 
@@ -262,33 +292,36 @@ static int make_condition(const struct apus_participant *p, const struct apus_re
 static char *make_text(const struct apus_ctl_watch_list *list, struct keys keys,
 		       const struct condition *condition)
 {
-	size_t bytes, count = 0;
-	char *text = NULL;
-	FILE *file = open_memstream(&text, &bytes);
-	bool has_failed;
+	const char *expression = condition ? condition->expression : NULL;
+	/* The constant covers the words and the two numbers. */
+	size_t bytes = 96 + 2 * strlen(list->member) + (expression ? strlen(expression) : 0);
+	char *text, *at, *first;
 
-	if (!file)
+	for (size_t i = 0; i < keys.count; i++)
+		bytes += keys.at[i].bytes + 1;
+	text = at = malloc(bytes);
+	if (!text)
 		return NULL;
 	if (!condition)
-		fprintf(file, "%ju/%ju ", (uintmax_t)list->additions, (uintmax_t)list->confirmed);
-	fputs(list->member, file);
+		at += sprintf(at, "%ju/%ju ", (uintmax_t)list->additions,
+			      (uintmax_t)list->confirmed);
+	first = at + sprintf(at, "%s IN (", list->member);
+	at = first;
 	for (size_t i = 0; i < keys.count; i++) {
 		if (condition || keys.at[i].is_added) {
-			fputs_unlocked(count++ ? "," : " IN (", file);
-			fputs_unlocked(keys.at[i].literal, file);
+			at = mempcpy(at, keys.at[i].literal, keys.at[i].bytes);
+			*at++ = ',';
 		}
 	}
-	if (count)
-		fputc(')', file);
-	else
-		fprintf(file, " IS NULL AND %s IS NOT NULL", list->member);
-	if (condition && condition->expression)
-		fprintf(file, " AND (%s)", condition->expression);
-	has_failed = ferror(file);
-	if (fclose(file) == 0 && !has_failed)
-		return text;
-	free(text);
-	return NULL;
+	if (at > first) {
+		at = stpcpy(at - 1, ")");
+	} else {
+		at -= strlen(" IN (");
+		at += sprintf(at, " IS NULL AND %s IS NOT NULL", list->member);
+	}
+	if (expression)
+		sprintf(at, " AND (%s)", expression);
+	return text;
 }
 
 static int blame_key(const char *topic, const char *text, const struct apus_filter_error *error)
@@ -361,12 +394,7 @@ static int64_t install_keys(struct apus_reader *r, struct keys keys)
 
 static struct apus_mono *removal_of(struct apus_ctl_watch_list *list, const struct key *key)
 {
-	return &list->removed[XXH3_64bits(key->literal, strlen(key->literal)) % REMOVAL_BUCKETS];
-}
-
-static bool contains(struct keys keys, const struct key *key)
-{
-	return bsearch(key, keys.at, keys.count, sizeof(*key), compare_keys) != NULL;
+	return &list->removed[XXH3_64bits(key->literal, key->bytes) % REMOVAL_BUCKETS];
 }
 
 /* The reader drops a value that it has had already, unless that may have been before its key left. */
@@ -376,7 +404,7 @@ static void expect_values(struct apus_reader *r, struct keys given)
 	int64_t removed_ns = 0;
 
 	for (size_t i = 0; i < given.count; i++)
-		if (!contains(r->watch->keys, &given.at[i]))
+		if (given.at[i].is_added)
 			removed_ns =
 				apus_seq_max(removed_ns, removal_of(r->watch, &given.at[i])->ns);
 	apus_ctl_historical_expect(r, ++r->watch->additions);
@@ -385,48 +413,61 @@ static void expect_values(struct apus_reader *r, struct keys given)
 	apus_dp_worker_end_turn(r->worker);
 }
 
-static void note_removals(struct apus_reader *r, struct keys next)
+static void note_removals(struct apus_reader *r, struct keys removed)
 {
-	const struct keys old = r->watch->keys;
 	struct apus_mono now;
 
 	/* Samples are timed by either clock. */
 	apus_dp_worker_take_turn(r->worker);
 	now.ns = apus_seq_max(apus_quick_mono(&r->worker->clock).ns, apus_mono_now().ns);
 	apus_dp_worker_end_turn(r->worker);
-	for (size_t i = 0; i < old.count; i++)
-		if (!contains(next, &old.at[i]))
-			*removal_of(r->watch, &old.at[i]) = now;
+	for (size_t i = 0; i < removed.count; i++)
+		*removal_of(r->watch, &removed.at[i]) = now;
 }
 
+static struct keys room_for(size_t count)
+{
+	return (struct keys){malloc((count + 1) * sizeof(struct key)), 0};
+}
+
+/* On success the list takes the literals of the new keys out of `given`. */
 static int apply(struct apus_reader *r, struct keys given, enum edit edit)
 {
 	struct apus_ctl_watch_list *list = r->watch;
-	struct keys next = {calloc(list->keys.count + given.count + 1, sizeof(*next.at)), 0};
+	struct keys next = room_for(list->keys.count + given.count);
+	struct keys removed = room_for(edit == REPLACE ? list->keys.count : given.count);
 	int64_t result = 0;
 	size_t added;
 
-	if (!next.at)
+	if (!next.at || !removed.at) {
+		free(next.at);
+		free(removed.at);
 		return APUS_ENOMEM;
+	}
 	if (list->additions && apus_ctl_refilter_poll(r) != APUS_ETIMEDOUT) {
 		list->confirmed = list->additions;
 		for (size_t i = 0; i < list->keys.count; i++)
 			list->keys.at[i].is_added = false;
 	}
-	added = merge(list->keys, given, edit, &next);
+	added = merge(list->keys, given, edit, &next, &removed);
 	if (added && list->wants_values)
 		expect_values(r, given);
-	if (added || next.count != list->keys.count)
+	if (added || removed.count)
 		result = install_keys(r, next);
 	if (added && list->wants_values && result < 0)
 		apus_ctl_historical_expect(r, --list->additions);
 	if (result < 0) {
 		free(next.at);
+		free(removed.at);
 		return (int)result;
 	}
-	if (next.count < list->keys.count + added)
-		note_removals(r, next);
-	free_keys(list->keys, next);
+	if (removed.count)
+		note_removals(r, removed);
+	for (size_t i = 0; i < given.count; i++)
+		if (given.at[i].is_added)
+			given.at[i].literal = NULL;
+	free_keys(removed);
+	free(list->keys.at);
 	list->keys = next;
 	return 0;
 }
@@ -445,8 +486,8 @@ static int change(struct apus_reader *r, const char *const *keys, uint32_t count
 	pthread_mutex_lock(&r->watch->lock);
 	if (rc == 0)
 		rc = apply(r, given, edit);
-	free_keys(given, r->watch->keys);
 	pthread_mutex_unlock(&r->watch->lock);
+	free_keys(given);
 	return rc;
 }
 
@@ -619,7 +660,7 @@ void apus_ctl_watch_free(struct apus_ctl_watch_list *list)
 {
 	if (!list)
 		return;
-	free_keys(list->keys, (struct keys){0});
+	free_keys(list->keys);
 	free_condition(&list->condition);
 	apus_ctl_filter_free(list->by_key);
 	free(list->member);

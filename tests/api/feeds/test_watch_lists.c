@@ -246,6 +246,77 @@ static void a_bad_key_changes_nothing(void **state)
 	close_feed(3);
 }
 
+#define CHOICES 100
+
+/* The values differ in sign and in length, so their order as text is not that of the numbers. */
+static int choice(int i)
+{
+	return (i - 20) * abs(i - 20);
+}
+
+static void change_at_random(struct apus_reader *reader, bool is_watched[CHOICES],
+			     unsigned int *seed)
+{
+	const int edit = rand_r(seed) % 5;
+	const uint32_t count = (uint32_t)rand_r(seed) % (rand_r(seed) % 2 ? 4 : CHOICES);
+	char texts[CHOICES][16];
+	const char *keys[CHOICES];
+
+	if (edit == 0)
+		memset(is_watched, 0, CHOICES * sizeof(*is_watched));
+	for (uint32_t k = 0; k < count; k++) {
+		const int i = rand_r(seed) % CHOICES;
+
+		snprintf(texts[k], sizeof(texts[k]), "%d", choice(i));
+		keys[k] = texts[k];
+		is_watched[i] = edit < 3;
+	}
+	if (edit == 0)
+		assert_int_equal(apus_reader_set_watch_list(reader, keys, count), 0);
+	else if (edit < 3)
+		assert_int_equal(apus_reader_watch(reader, keys, count), 0);
+	else
+		assert_int_equal(apus_reader_unwatch(reader, keys, count), 0);
+}
+
+static void random_changes_select_the_keys_of_a_plain_set(void **)
+{
+	const char *const members[] = {"color", "x"};
+	struct apus_qos qos;
+	const struct apus_writer_options wo = {sizeof(wo), "Watch", &apus_shape_type};
+	const struct apus_reader_options ro = {sizeof(ro), "Watch", &apus_shape_type, .qos = &qos};
+	unsigned int seed = 1;
+
+	apus_qos_reader_default(&qos);
+	qos.reliability = APUS_RELIABLE;
+	qos.history = APUS_KEEP_ALL;
+	for (int m = 0; m < 2; m++) {
+		bool is_watched[CHOICES] = {};
+		struct apus_shape shape;
+
+		route_open(&pair, ROUTE_SAME, 7,
+			   (const char *const[]){"worker.mode", "spawned", NULL});
+		assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
+		assert_int_equal(new_watcher(ro, members[m], NULL, 0, &watcher), 0);
+		route_match(&pair, writer, 1, watcher, 1);
+		for (int round = 0; round < 300; round++) {
+			change_at_random(watcher, is_watched, &seed);
+			settle();
+			for (int i = 0; i < CHOICES; i++) {
+				char key[16];
+
+				snprintf(key, sizeof(key), "%d", choice(i));
+				quote(key, choice(i));
+				if (is_watched[i])
+					assert_int_equal(next_x(watcher), choice(i));
+			}
+			settle();
+			assert_int_equal(apus_take_next(watcher, &shape, NULL, NULL), 0);
+		}
+		route_close(&pair);
+	}
+}
+
 struct order {
 	int32_t side;
 	int8_t small;
@@ -368,6 +439,7 @@ int main(void)
 		cmocka_unit_test(a_busy_key_has_no_duplicate),
 		cmocka_unit_test(a_wider_filter_has_a_moment),
 		cmocka_unit_test(a_bad_key_changes_nothing),
+		cmocka_unit_test(random_changes_select_the_keys_of_a_plain_set),
 		cmocka_unit_test(a_key_must_be_a_value_of_the_member),
 		cmocka_unit_test(a_wait_passes_over_a_writer_that_is_not_alive),
 	};
