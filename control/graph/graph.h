@@ -232,9 +232,6 @@ struct apus_ctl_own {
 	struct apus_guid *changed; /**< see APUS_CTL_DIRTY_WRITERS */
 	uint32_t changed_count;
 	uint32_t unrouted_count; /**< matches that no status counts yet; written by shm/idle.c */
-	/* See apus_ctl_graph_next_asserted(). */
-	uint32_t asserted_count; /**< its matches with local readers, while it is in that list */
-	struct apus_ctl_endpoint *asserted_next, **asserted_link;
 };
 
 /** An endpoint's own locators, and where they lead. */
@@ -510,11 +507,6 @@ struct apus_ctl_graph_slots apus_ctl_graph_slots(const struct apus_ctl_graph *gr
 uint64_t apus_ctl_graph_first_bytes(const struct apus_ctl_graph_config *config);
 /** The id of the latest match of a best-effort reader of this participant; 0 if there has been none. */
 uint64_t apus_ctl_graph_best_effort_match(const struct apus_ctl_graph *graph);
-/** Walks the local writers whose local readers await apus_participant_assert_liveliness(): those with
- *  MANUAL_BY_PARTICIPANT, a finite lease and such a match. NULL begins and ends the walk. */
-const struct apus_ctl_endpoint *
-apus_ctl_graph_next_asserted(const struct apus_ctl_graph *graph,
-			     const struct apus_ctl_endpoint *writer);
 /** The endpoints of this participant, without built-in ones. */
 uint32_t apus_ctl_graph_local_count(const struct apus_ctl_graph *graph);
 uint32_t apus_ctl_graph_participant_count(const struct apus_ctl_graph *graph); /**< remote ones */

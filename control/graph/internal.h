@@ -128,7 +128,6 @@ struct apus_ctl_graph {
 	uint64_t match_last_id;
 	uint64_t best_effort_last_id; /* of the latest match of a best-effort reader of ours */
 	struct apus_ctl_table match_table;
-	struct apus_ctl_endpoint *asserted_first; /* see apus_ctl_graph_next_asserted() */
 	uint64_t freed;   /* grows with every end of a match or an endpoint */
 	bool match_ended; /* since the last refill */
 	bool awaits_types;

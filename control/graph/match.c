@@ -6,7 +6,6 @@
  */
 #include "control/graph/internal.h"
 
-#include "base/list.h"
 #include "control/types/builtin.h"
 
 #include "wire/cdr/transcode.h"
@@ -307,20 +306,6 @@ static void detach(struct apus_ctl_graph *g, struct apus_ctl_endpoint *e, struct
 				: APUS_CTL_DIRTY_MATCHES);
 }
 
-static bool awaits_assertion(const struct apus_ctl_endpoint *writer,
-			     const struct apus_ctl_endpoint *reader)
-{
-	return writer->is_local && reader->is_local &&
-	       writer->record->qos.liveliness == APUS_MANUAL_BY_PARTICIPANT &&
-	       writer->record->qos.lease_ns != APUS_INFINITE_NS;
-}
-
-const struct apus_ctl_endpoint *apus_ctl_graph_next_asserted(const struct apus_ctl_graph *g,
-							     const struct apus_ctl_endpoint *writer)
-{
-	return writer ? writer->own->asserted_next : g->asserted_first;
-}
-
 static void make(struct apus_ctl_graph *g, struct apus_ctl_endpoint *writer,
 		 struct apus_ctl_endpoint *reader)
 {
@@ -343,8 +328,6 @@ static void make(struct apus_ctl_graph *g, struct apus_ctl_endpoint *writer,
 	append(g, writer, m);
 	append(g, reader, m);
 	g->match_count += !writer->is_builtin;
-	if (awaits_assertion(writer, reader) && writer->own->asserted_count++ == 0)
-		APUS_DLIST_PUSH(g->asserted_first, writer, own->asserted_next, own->asserted_link);
 }
 
 /* leaves: one of both is about to leave the graph. */
@@ -361,9 +344,6 @@ static void end(struct apus_ctl_graph *g, struct apus_ctl_match *m, bool leaves)
 	if (reader->own && !leaves)
 		reader->own->parted++;
 	g->match_count -= !writer->is_builtin;
-	if (writer->own && reader->own && writer->own->asserted_count &&
-	    --writer->own->asserted_count == 0)
-		APUS_DLIST_REMOVE(writer, own->asserted_next, own->asserted_link);
 	m->id = 0;
 	m->reader_next = g->match_free.first;
 	g->match_free.first = m->idx;

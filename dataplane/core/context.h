@@ -211,6 +211,8 @@ struct apus_dp_worker {
 
 	/* Matched writers by GUID, chained through their states; several readers may match one writer. */
 	struct apus_dp_reader_state **by_writer;
+	/* The matches that a pulse renews, by participant and liveliness kind. It has as many buckets. */
+	struct apus_dp_reader_state **by_pulse;
 	uint32_t by_writer_mask;
 
 	/* Matches of readers through shared memory; see reader/shm/ready.c. */
@@ -312,6 +314,16 @@ static inline struct apus_dp_reader_state **
 apus_dp_writer_bucket(const struct apus_dp_worker *worker, const struct apus_guid *writer)
 {
 	return &worker->by_writer[apus_guid_hash(writer) & worker->by_writer_mask];
+}
+
+/** The list that has the matches which a participant's pulse of one liveliness kind renews, among others. */
+static inline struct apus_dp_reader_state **
+apus_dp_pulse_bucket(const struct apus_dp_worker *worker, const struct apus_prefix *prefix,
+		     uint8_t liveliness)
+{
+	const struct apus_guid key = apus_guid_make(prefix, (struct apus_eid){liveliness});
+
+	return &worker->by_pulse[apus_guid_hash(&key) & worker->by_writer_mask];
 }
 
 /** Makes the scratch memory at least so large; what was in it is gone. Under the turn, when an endpoint is made.

@@ -10,6 +10,16 @@
 
 /* ---- matches -------------------------------------------------------------------------------- */
 
+static void follow_pulses(struct apus_dp_reader_state *s, bool is_wanted)
+{
+	if (s->pulse_link)
+		APUS_DLIST_REMOVE(s, pulse_next, pulse_link);
+	s->pulse_link = nullptr;
+	if (is_wanted)
+		APUS_DLIST_PUSH(*apus_dp_pulse_bucket(s->reader->worker, &s->prefix, s->liveliness),
+				s, pulse_next, pulse_link);
+}
+
 /* has_parted: a change of QoS has ended the match, so the reader is owed no later sample. */
 static void end_match(struct apus_dp_reader_state *s, bool has_parted, struct apus_mono now)
 {
@@ -50,6 +60,7 @@ static void end_match(struct apus_dp_reader_state *s, bool has_parted, struct ap
 		r->room.firm = NULL;
 	apus_dp_wheel_cancel(&r->worker->wheel, &s->net.timer);
 	APUS_DLIST_REMOVE(s, chain_next, chain_link);
+	follow_pulses(s, false);
 	if (!r->config.sink)
 		apus_dp_inbox_unmatch(&r->inbox, s->slot, now);
 }
@@ -128,6 +139,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	s->publisher = m->publisher;
 	s->local = m->local && apus_dp_worker_writer(r->worker, s->eid);
 	s->liveliness = m->liveliness;
+	follow_pulses(s, r->defers_acks || (!is_immortal && apus_dp_is_finite(m->lease_ns)));
 	s->filter_trusted = m->filter_trusted;
 	s->xtypes_keys = m->xtypes_keys;
 	s->dialect = m->dialect;

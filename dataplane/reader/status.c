@@ -235,14 +235,6 @@ void apus_dp_reader_assert_writer(struct apus_dp_reader_state *s, struct apus_mo
 	apus_dp_reader_note_flips(r);
 }
 
-void apus_dp_reader_pulse(struct apus_dp_reader *reader, const struct apus_prefix *prefix,
-			  uint8_t liveliness, struct apus_mono at)
-{
-	APUS_DP_EACH_WRITER (s, reader)
-		if (s->liveliness == liveliness && apus_prefix_equal(&s->prefix, prefix))
-			apus_dp_reader_assert_writer(s, at);
-}
-
 uint64_t apus_dp_reader_deadlines(struct apus_dp_reader *reader, struct apus_mono now,
 				  apus_instance *last_out)
 {

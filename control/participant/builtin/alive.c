@@ -162,43 +162,24 @@ struct apus_mono apus_ctl_domain_alive_turn(struct apus_participant *p, struct a
 	return next;
 }
 
-/* Under lock. Unlike a pulse, this visits only the matches that the assertion renews. */
-static void tell_own_readers(const struct apus_participant *p, struct apus_dp_worker *worker)
-{
-	const struct apus_ctl_endpoint *w = apus_ctl_graph_next_asserted(p->graph, NULL);
-	struct apus_mono now;
-
-	if (!w)
-		return;
-	apus_dp_worker_take_turn(worker);
-	now = apus_mono_now();
-	for (; w; w = apus_ctl_graph_next_asserted(p->graph, w))
-		for (struct apus_dp_reader_state *s = *apus_dp_writer_bucket(worker, &w->guid); s;
-		     s = s->chain_next)
-			if (apus_guid_equal(&s->guid, &w->guid))
-				apus_dp_reader_assert_writer(s, now);
-	apus_dp_worker_end_turn(worker);
-}
-
 int apus_participant_assert_liveliness(struct apus_participant *participant)
 {
 	struct apus_participant *p = participant;
+	struct apus_dp_pulse pulse = {.liveliness = APUS_MANUAL_BY_PARTICIPANT};
 	int rc;
 
 	if (!p)
 		return apus_fail_argument();
 	if (!apus_dp_alive(p->fork_count))
 		return APUS_ECLOSED;
-	/* The writers come first, so that none loses its lease while this waits for the lock. */
+	pulse.prefix = p->prefix;
 	for (uint32_t i = 0; i < p->worker_count; i++) {
 		apus_dp_worker_take_turn(p->workers[i]);
-		apus_dp_worker_manual(p->workers[i], apus_mono_now());
-		apus_counter_add(&p->workers[i]->counters.pulses, 1);
+		pulse.at = apus_mono_now();
+		apus_dp_worker_apply_pulse(p->workers[i], &pulse);
 		apus_dp_worker_end_turn(p->workers[i]);
 	}
 	pthread_mutex_lock(&p->lock);
-	for (uint32_t i = 0; i < p->worker_count; i++)
-		tell_own_readers(p, p->workers[i]);
 	apus_dp_worker_take_turn(p->control);
 	rc = say(p, APUS_WIRE_LIVELINESS_MANUAL);
 	apus_dp_worker_end_turn(p->control);

@@ -980,73 +980,12 @@ static void ten_thousand_are_lost_in_one_pass(void **state)
 	apus_ctl_graph_destroy(g);
 }
 
-static uint32_t count_asserted(const struct apus_ctl_graph *g)
-{
-	uint32_t count = 0;
-
-	for (const struct apus_ctl_endpoint *w = NULL; (w = apus_ctl_graph_next_asserted(g, w));)
-		count++;
-	return count;
-}
-
-static void an_assertion_concerns_manual_writers_with_local_readers(void **)
-{
-	static const struct {
-		const char *topic;
-		uint8_t liveliness;
-		int64_t lease_ns;
-		uint32_t writer_at, readers_at, asserted_count; /* participant 0 is the local one */
-	} cases[] = {
-		{"automatic", APUS_AUTOMATIC, 1000, 0, 0, 0},
-		{"by topic", APUS_MANUAL_BY_TOPIC, 1000, 0, 0, 0},
-		{"no lease", APUS_MANUAL_BY_PARTICIPANT, APUS_INFINITE_NS, 0, 0, 0},
-		{"remote writer", APUS_MANUAL_BY_PARTICIPANT, 1000, 1, 0, 0},
-		{"remote readers", APUS_MANUAL_BY_PARTICIPANT, 1000, 0, 1, 0},
-		{"first", APUS_MANUAL_BY_PARTICIPANT, 1000, 0, 0, 1},
-		{"second", APUS_MANUAL_BY_PARTICIPANT, 1000, 0, 0, 2},
-	};
-	const struct apus_ctl_graph_config config = fixture_config();
-	struct apus_ctl_graph *g = fixture_graph(&config);
-	struct apus_guid guids[sizeof(cases) / sizeof(*cases)][3];
-
-	fixture_add_participant(g, 1);
-	for (uint32_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		struct apus_qos offered, requested;
-		struct apus_ctl_endpoint *e;
-
-		apus_qos_writer_default(&offered);
-		apus_qos_reader_default(&requested);
-		offered.liveliness = cases[i].liveliness;
-		offered.lease_ns = cases[i].lease_ns;
-		for (uint32_t k = 0; k < 3; k++) {
-			assert_int_equal(fixture_add(g,
-						     k ? cases[i].readers_at : cases[i].writer_at,
-						     3 * i + k + 1, k == 0, cases[i].topic,
-						     k ? &requested : &offered, 1, &e),
-					 APUS_CTL_ADMITTED);
-			guids[i][k] = e->guid;
-		}
-		assert_int_equal(e->match_count, 1);
-		assert_int_equal(count_asserted(g), cases[i].asserted_count);
-	}
-	assert_int_equal(apus_ctl_graph_remove_endpoint(g, &guids[5][1]), 0);
-	assert_int_equal(count_asserted(g), 2);
-	assert_int_equal(apus_ctl_graph_remove_endpoint(g, &guids[5][2]), 0);
-	assert_int_equal(count_asserted(g), 1);
-	assert_memory_equal(&apus_ctl_graph_next_asserted(g, NULL)->guid, &guids[6][0],
-			    sizeof(struct apus_guid));
-	assert_int_equal(apus_ctl_graph_remove_endpoint(g, &guids[6][0]), 0);
-	assert_int_equal(count_asserted(g), 0);
-	apus_ctl_graph_destroy(g);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(random_sets_match_as_the_reference_says),
 		cmocka_unit_test(iteration_follows_admission_local_first),
 		cmocka_unit_test(a_match_id_is_never_used_again),
-		cmocka_unit_test(an_assertion_concerns_manual_writers_with_local_readers),
 		cmocka_unit_test(held_endpoints_wait_until_one_of_them_changes),
 		cmocka_unit_test(full_tables_refuse_and_change_nothing),
 		cmocka_unit_test(matches_are_counted_before_anything_is_written),
