@@ -7,6 +7,7 @@
 #include "scale.h"
 
 #include <apus/group.h>
+#include <apus/identity.h>
 #include <apus/request.h>
 #include <apus/udp.h>
 #include <arpa/inet.h>
@@ -17,7 +18,8 @@
 static enum { ALONE, LOCAL, SHM, UDP } route;
 static const char *settings[16] = {"worker.mode=spawned"};
 static struct apus_participant *own, *peer;
-static uint32_t sample_count;
+static const struct apus_guid client = {{1, [15] = 2}};
+static uint32_t item_count, sample_count;
 static enum apus_durability durability;
 
 /* The counterpart that all entities share, and those of each. */
@@ -34,6 +36,7 @@ static struct item {
 	struct apus_udp *udp;
 	struct sized_type *type;
 	const char *partition; /* valid while its endpoints are created */
+	int64_t lease_ns;      /* 0: none */
 	uint32_t id;
 } shared;
 
@@ -51,6 +54,10 @@ static void complete_qos(struct apus_qos *qos, const struct item *it)
 	qos->durability = durability;
 	qos->partitions = it->partition ? &it->partition : NULL;
 	qos->partition_count = it->partition != NULL;
+	if (it->lease_ns) {
+		qos->liveliness = APUS_MANUAL_BY_TOPIC;
+		qos->lease_ns = it->lease_ns;
+	}
 }
 
 static void add_writer(struct apus_participant *p, struct item *it, const char *topic)
@@ -136,6 +143,15 @@ static void share_replier(void)
 		must(apus_replier_new(peer, "s", &r, &w, &shared.replier));
 }
 
+static void share_groups(void)
+{
+	const struct apus_group_options o = {
+		.access_scope = APUS_SCOPE_GROUP, .coherent_access = true, .ordered_access = true};
+
+	must(apus_publisher_create(own, &o, &shared.publisher));
+	must(apus_subscriber_create(peer ? peer : own, &o, &shared.subscriber));
+}
+
 static void make_writer(struct item *it)
 {
 	add_writer(own, it, "t");
@@ -191,6 +207,32 @@ static void make_subscriber(struct item *it)
 {
 	must(apus_subscriber_create(peer ? peer : own, NULL, &it->subscriber));
 	make_topic(it);
+}
+
+static void make_member(struct item *it)
+{
+	it->publisher = shared.publisher;
+	it->subscriber = shared.subscriber;
+	make_topic(it);
+	it->publisher = NULL;
+	it->subscriber = NULL;
+}
+
+static void make_leased(struct item *it)
+{
+	it->lease_ns = NS_PER_SEC / 2;
+	make_writer(it);
+}
+
+/* The shared reader keeps a reply to each request. */
+static void make_reply(struct item *it)
+{
+	const struct apus_write_options o = {.related = {client, it->id + 1}};
+
+	if (!shared.writer)
+		return;
+	must((int)apus_write_with(shared.writer, &(struct bench_Keyed){.id = it->id}, &o));
+	must(apus_writer_wait_acked(shared.writer, APUS_INFINITE_NS));
 }
 
 static void make_guard(struct item *it)
@@ -290,6 +332,72 @@ static void use_writer(struct item *it)
 	else if (it->condition)
 		must(apus_waitset_wait(shared.waitset, NULL, 0, APUS_INFINITE_NS));
 	take_one(it->reader ? it->reader : shared.reader);
+}
+
+/* Takes so many samples of the shared subscriber in their order. */
+static void take_listed(uint32_t count)
+{
+	static struct apus_reader *list[ENTITIES_MAX];
+
+	while (peer && count) {
+		int listed;
+
+		must(apus_subscriber_begin_access(shared.subscriber));
+		listed = must(apus_subscriber_readers(shared.subscriber, NULL, list, count));
+		for (int i = 0; i < listed; i++)
+			take_one(list[i]);
+		must(apus_subscriber_end_access(shared.subscriber));
+		count -= (uint32_t)listed;
+		if (!listed)
+			usleep(100);
+	}
+}
+
+/* All write, in another order than that of their creation, before the subscriber takes. */
+static void use_burst(struct item *it)
+{
+	const struct item *items = it - it->id;
+
+	write_id(items[(uint64_t)it->id * 1000003 % item_count].writer, it->id);
+	if (it->id == item_count - 1)
+		take_listed(item_count);
+}
+
+/* One coherent set has a sample of each writer. */
+static void use_set(struct item *it)
+{
+	if (it->id == 0)
+		must(apus_publisher_begin_coherent(shared.publisher));
+	write_id(it->writer, it->id);
+	if (it->id < item_count - 1)
+		return;
+	must(apus_publisher_end_coherent(shared.publisher));
+	take_listed(item_count);
+}
+
+/* Each writes once, and then all leases end. */
+static void use_leased(struct item *it)
+{
+	struct apus_liveliness_status status;
+
+	write_id(it->writer, it->id);
+	if (it->id < item_count - 1 || !shared.reader)
+		return;
+	do {
+		usleep(100000);
+		must(apus_reader_liveliness_status(shared.reader, NULL, &status));
+	} while (status.alive);
+}
+
+/* Takes the replies by their identity, newest first. */
+static void use_reply(struct item *it)
+{
+	const struct apus_select select = {.related_writer = &client,
+					   .related_seq = item_count - it->id};
+
+	if (shared.writer &&
+	    !must(apus_take_next(shared.reader, &(struct bench_Keyed){0}, NULL, &select)))
+		die("a reply is missing");
 }
 
 static void use_reader(struct item *it)
@@ -412,6 +520,10 @@ static const struct kind {
 	{"types", NULL, make_type, use_writer},
 	{"publishers", NULL, make_publisher, use_writer},
 	{"subscribers", NULL, make_subscriber, use_writer},
+	{"ordered", share_groups, make_member, use_writer},
+	{"ordered_burst", share_groups, make_member, use_burst},
+	{"ordered_set", share_groups, make_member, use_set},
+	{"leases", share_reader, make_leased, use_leased},
 	{"waitsets", NULL, make_waitset, use_writer},
 	{"attachments", share_pair, make_attachment, use_writer},
 	{"guards", share_pair, make_guard, use_guard},
@@ -419,6 +531,7 @@ static const struct kind {
 	{"instances", share_pair, make_instance, use_instance},
 	{"disposals", share_pair, make_sample, use_disposed},
 	{"queried", share_pair, make_sample, use_query},
+	{"replies", share_pair, make_reply, use_reply},
 	{"instance_conditions", share_pair, make_instance_condition, use_instance_condition},
 	{"requesters", share_replier, make_requester, use_requester},
 	{"services", NULL, make_service, use_requester},
@@ -515,7 +628,7 @@ int main(int argc, char **argv)
 		return EXIT_USAGE;
 	}
 	route = choose(argv[2], routes);
-	count = count_of(argv[3], ENTITIES_MAX);
+	item_count = count = count_of(argv[3], ENTITIES_MAX);
 	settings[1] = route == UDP ? "shm=off" : "shm=auto";
 	for (int i = 4; i < argc; i++)
 		settings[i - 2] = argv[i];
