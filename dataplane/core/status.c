@@ -2,8 +2,6 @@
 /* Statuses as totals derived from stored instants; see status.h for the rules. */
 #include "dataplane/core/status.h"
 
-#include <string.h>
-
 void apus_dp_lease_init(struct apus_dp_lease *l, int64_t lease_ns, struct apus_mono now)
 {
 	*l = (struct apus_dp_lease){.lease_ns = lease_ns, .since = now, .alive = true};
@@ -40,13 +38,46 @@ static void flip(struct apus_dp_peers *p, const struct apus_dp_peer *peer)
 	p->last = peer->guid;
 }
 
-/* A lease may lapse earlier than those known. */
+/* When the lease ends, or after that when the silent writer loses its registrations. */
+static struct apus_mono due_of(const struct apus_dp_peer *peer)
+{
+	if (peer->swept || !apus_dp_is_finite(peer->lease.lease_ns))
+		return (struct apus_mono){INT64_MAX};
+	if (peer->lease.alive)
+		return apus_dp_lease_due(&peer->lease);
+	return apus_mono_add(
+		(struct apus_mono){apus_seq_max(peer->lease.since.ns, peer->standby_at.ns)},
+		peer->lease.lease_ns);
+}
+
+/* The writer may be due earlier than the bounds say. */
 static void hurry(struct apus_dp_peers *p, const struct apus_dp_peer *peer)
 {
-	struct apus_mono due = apus_dp_lease_due(&peer->lease);
+	const struct apus_mono due = due_of(peer);
 
+	for (size_t k = (size_t)(peer - p->peers) + 1;
+	     k && p->peers[k - 1].urgency < INT64_MAX - due.ns; k /= 2)
+		p->peers[k - 1].urgency = INT64_MAX - due.ns;
 	if (due.ns < p->due_ns)
 		p->due_ns = due.ns;
+}
+
+static int64_t bound_of(const struct apus_dp_peers *p, uint32_t slot)
+{
+	return INT64_MAX - (slot < p->capacity ? p->peers[slot].urgency : 0);
+}
+
+/* Derives the bound of a slot from its writer and its children. */
+static void correct(struct apus_dp_peers *p, uint32_t slot)
+{
+	const int64_t bound_ns =
+		apus_seq_min(due_of(&p->peers[slot]).ns,
+			     apus_seq_min(bound_of(p, 2 * slot + 1), bound_of(p, 2 * slot + 2)));
+
+	p->peers[slot].urgency = INT64_MAX - bound_ns;
+	if (slot == 0)
+		p->due_ns = bound_ns;
+	p->steps++;
 }
 
 bool apus_dp_peer_expire(struct apus_dp_peers *p, struct apus_dp_peer *peer, struct apus_mono now)
@@ -76,6 +107,59 @@ void apus_dp_peer_assert(struct apus_dp_peers *p, struct apus_dp_peer *peer, str
 	peer->lease.since = now;
 	if (!peer->lease.alive)
 		revive(p, peer);
+}
+
+void apus_dp_peer_stand_by(struct apus_dp_peers *p, struct apus_dp_peer *peer, struct apus_mono now)
+{
+	peer->standby_at.ns = apus_seq_max(peer->standby_at.ns, now.ns);
+	if (!peer->swept)
+		return;
+	peer->swept = false;
+	hurry(p, peer);
+}
+
+static void expire_from(struct apus_dp_peers *p, uint32_t slot, struct apus_mono now)
+{
+	if (slot >= p->capacity || now.ns < bound_of(p, slot))
+		return;
+	apus_dp_peer_expire(p, &p->peers[slot], now);
+	expire_from(p, 2 * slot + 1, now);
+	expire_from(p, 2 * slot + 2, now);
+	correct(p, slot);
+}
+
+void apus_dp_peers_expire(struct apus_dp_peers *p, struct apus_mono now)
+{
+	expire_from(p, 0, now);
+}
+
+uint32_t apus_dp_peers_sweep_next(struct apus_dp_peers *p, struct apus_mono now,
+				  struct apus_mono *at_out)
+{
+	while (p->due_ns <= now.ns && p->due_ns != INT64_MAX) {
+		const struct apus_mono at = {p->due_ns};
+		uint32_t slot = 0;
+		bool is_due;
+
+		/* The descent finds no writer if the previous sweep has renewed its lease. */
+		while (!(is_due = due_of(&p->peers[slot]).ns == at.ns)) {
+			const uint32_t child = 2 * slot + 1 + (bound_of(p, 2 * slot + 1) != at.ns);
+
+			if (bound_of(p, child) != at.ns)
+				break;
+			slot = child;
+		}
+		apus_dp_peer_expire(p, &p->peers[slot], now);
+		is_due = is_due && due_of(&p->peers[slot]).ns == at.ns;
+		p->peers[slot].swept |= is_due;
+		for (uint32_t k = slot + 1; k; k /= 2)
+			correct(p, k - 1);
+		if (is_due) {
+			*at_out = at;
+			return slot;
+		}
+	}
+	return UINT32_MAX;
 }
 
 int apus_dp_peers_set(struct apus_dp_peers *p, uint32_t slot, const struct apus_guid *guid,
@@ -121,7 +205,7 @@ void apus_dp_peers_remove(struct apus_dp_peers *p, uint32_t slot, struct apus_mo
 	p->lapsed_count -= !peer->lease.alive;
 	p->leased -= apus_dp_is_finite(peer->lease.lease_ns);
 	flip(p, peer);
-	memset(peer, 0, sizeof(*peer));
+	*peer = (struct apus_dp_peer){.urgency = peer->urgency};
 }
 
 bool apus_dp_peer_stronger(const struct apus_dp_peer *a, const struct apus_dp_peer *b)

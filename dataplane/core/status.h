@@ -72,6 +72,7 @@ struct apus_dp_peer {
 	struct apus_mono standby_at; /* its latest sample that lost to a stronger writer */
 	struct apus_eid publisher;   /* 0: not known */
 	uint32_t steps;              /* the plan of the match: enum apus_dp_step */
+	int64_t urgency;             /* of its subtree; see apus_dp_peers */
 	uint64_t bit;                /* in apus_dp_instance.writers; 0 if it has none of its own */
 };
 
@@ -79,6 +80,10 @@ struct apus_dp_peer {
  * The writers of one reader. The array is the caller's, and begins zeroed. Unlike the sorted array of the source algorithm
  * an entry is found by the match slot the reader already holds, so refreshing is O(1) and a departure is
  * told (remove) instead of found out by a sweep.
+ *
+ * The slots form a binary tree, in which slot k has the children 2k + 1 and 2k + 2. Each has a bound on the time at
+ * which a lease of its subtree next needs a look, as INT64_MAX minus that instant. A renewal leaves the bounds too
+ * early, and the look corrects them. So a lease that ends costs O(log n), and a renewal nothing.
  */
 struct apus_dp_peers {
 	uint32_t count, lapsed_count; /* writers, and those of them that are not alive */
@@ -89,6 +94,7 @@ struct apus_dp_peers {
 	uint32_t leased; /* writers with a lease that can lapse */
 	uint64_t flips;  /* arrivals, departures, lapses and revivals so far */
 	int64_t due_ns;  /* no lease lapses before; INT64_MAX = none will */
+	uint64_t steps;  /* slots that the looks have visited */
 };
 
 /** Enters a writer, or changes its strength, lifespan or lease in place (a new lease duration keeps the
@@ -100,6 +106,15 @@ int apus_dp_peers_set(struct apus_dp_peers *p, uint32_t slot, const struct apus_
  *  known changes nothing. */
 bool apus_dp_peer_expire(struct apus_dp_peers *p, struct apus_dp_peer *peer, struct apus_mono now);
 void apus_dp_peer_assert(struct apus_dp_peers *p, struct apus_dp_peer *peer, struct apus_mono now);
+/** A sample of the writer has lost to a stronger one. That keeps its registrations, but not its lease. */
+void apus_dp_peer_stand_by(struct apus_dp_peers *p, struct apus_dp_peer *peer,
+			   struct apus_mono now);
+/** Books the leases that have expired by `now`. */
+void apus_dp_peers_expire(struct apus_dp_peers *p, struct apus_mono now);
+/** Follows that call. Returns the slot of the silent writer that loses its registrations first, and marks it as swept;
+ *  *at_out is when it has lost them. Returns UINT32_MAX if none has by `now`. */
+uint32_t apus_dp_peers_sweep_next(struct apus_dp_peers *p, struct apus_mono now,
+				  struct apus_mono *at_out);
 /** The writer has left: no loss of its lease, unless it had lapsed by `now`. */
 void apus_dp_peers_remove(struct apus_dp_peers *p, uint32_t slot, struct apus_mono now);
 

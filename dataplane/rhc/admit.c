@@ -114,15 +114,9 @@ static bool takes_ownership(struct apus_dp_inbox *inbox, struct apus_dp_instance
 bool apus_dp_inbox_contest(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
 			   struct apus_mono now)
 {
-	struct apus_dp_peer *peer = &inbox->peers.peers[slot];
-	struct apus_mono due = apus_mono_add(now, peer->lease.lease_ns);
-
 	if (takes_ownership(inbox, i, slot, now))
 		return true;
-	peer->standby_at = now;
-	peer->swept = false;
-	if (apus_dp_is_finite(peer->lease.lease_ns) && due.ns < inbox->peers.due_ns)
-		inbox->peers.due_ns = due.ns;
+	apus_dp_peer_stand_by(&inbox->peers, &inbox->peers.peers[slot], now);
 	if (i->ever_stored && apus_dp_instances_register(&inbox->history.instances, i, slot))
 		apus_dp_instances_settle(&inbox->history.instances, i);
 	return false;
@@ -370,44 +364,12 @@ void apus_dp_inbox_unmatch(struct apus_dp_inbox *inbox, uint32_t slot, struct ap
 	apus_dp_peers_remove(&inbox->peers, slot, now);
 }
 
-/* When a silent writer loses its registrations. */
-static struct apus_mono sweep_time(const struct apus_dp_peer *peer)
-{
-	return apus_mono_add(
-		(struct apus_mono){apus_seq_max(peer->lease.since.ns, peer->standby_at.ns)},
-		peer->lease.lease_ns);
-}
-
-/* Books the leases that have expired, and sets peers.due_ns. Returns the writer that has to lose
- * its registrations first, or NULL. */
-static struct apus_dp_peer *next_to_sweep(struct apus_dp_peers *p, struct apus_mono now)
-{
-	struct apus_dp_peer *first = NULL;
-
-	p->due_ns = INT64_MAX;
-	for (struct apus_dp_peer *peer = p->peers; peer < p->peers + p->capacity; peer++) {
-		struct apus_mono due;
-
-		if (!peer->used || peer->swept || !apus_dp_is_finite(peer->lease.lease_ns))
-			continue;
-		apus_dp_peer_expire(p, peer, now);
-		due = peer->lease.alive ? apus_dp_lease_due(&peer->lease) : sweep_time(peer);
-		if (apus_mono_before(now, due))
-			p->due_ns = due.ns < p->due_ns ? due.ns : p->due_ns;
-		else if (!first || apus_mono_before(due, sweep_time(first)))
-			first = peer;
-	}
-	return first;
-}
-
 void apus_dp_inbox_catch_up(struct apus_dp_inbox *inbox, struct apus_mono now)
 {
-	bool checks_leases = now.ns >= inbox->peers.due_ns;
-	struct apus_dp_peer *peer;
+	struct apus_mono at;
 
-	while (checks_leases && (peer = next_to_sweep(&inbox->peers, now))) {
-		peer->swept = true;
-		writer_gone(inbox, (uint32_t)(peer - inbox->peers.peers), sweep_time(peer), false);
-	}
+	apus_dp_peers_expire(&inbox->peers, now);
+	for (uint32_t slot; (slot = apus_dp_peers_sweep_next(&inbox->peers, now, &at)) != NONE;)
+		writer_gone(inbox, slot, at, false);
 	apus_dp_late_run(inbox, now);
 }

@@ -278,12 +278,45 @@ static void two_thousand_leases(void **state)
 	assert_int_equal(out.losses, 1999);
 }
 
+/* The leases end in another order than that of the slots. Every third writer renews its lease once. */
+static void a_lease_that_ends_visits_few_writers(void **)
+{
+	enum { COUNT = 2048, DEPTH = 12 };
+	static struct apus_dp_peer memory[COUNT];
+	struct apus_dp_peers p = {.peers = memory, .capacity = COUNT, .due_ns = INT64_MAX};
+	struct apus_mono at, previous = {0};
+	uint32_t swept = 0;
+
+	for (uint32_t i = 0; i < COUNT; i++) {
+		const struct apus_guid g = {{[0] = (uint8_t)i, [1] = (uint8_t)(i >> 8), [15] = 2}};
+
+		assert_int_equal(
+			apus_dp_peers_set(&p, i, &g, 0, (100 + i * 77 % COUNT) * MS, 0, ms(0)), 0);
+		if (i % 3 == 0)
+			apus_dp_peer_assert(&p, &memory[i], ms(50));
+	}
+	for (int t = 50; p.due_ns != INT64_MAX; t += 1 + t % 4) {
+		apus_dp_peers_expire(&p, ms(t));
+		for (uint32_t i; (i = apus_dp_peers_sweep_next(&p, ms(t), &at)) != UINT32_MAX;) {
+			assert_int_equal(at.ns, ms(100 + i * 77 % COUNT + (i % 3 ? 0 : 50)).ns);
+			assert_in_range(ms(t).ns - at.ns, 0, 4 * MS);
+			assert_true(previous.ns <= at.ns);
+			previous = at;
+			swept++;
+		}
+		assert_int_equal(p.lapsed_count, swept);
+	}
+	assert_int_equal(swept, COUNT);
+	assert_in_range(p.steps, COUNT, 3 * DEPTH * COUNT);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(durations_at_their_ends),
 		cmocka_unit_test(strengths_at_their_ends),
 		cmocka_unit_test(two_thousand_leases),
+		cmocka_unit_test(a_lease_that_ends_visits_few_writers),
 		cmocka_unit_test(four_missed_deadlines_then_a_publish_reports_four),
 		cmocka_unit_test(a_lapse_polled_a_thousand_times_counts_once),
 		cmocka_unit_test(leases_that_never_lapse),
