@@ -200,51 +200,17 @@ void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 
 static const struct apus_dp_select unread = {.sample_states = APUS_SAMPLE_NOT_READ};
 
-/* True if b's sample must be shown before a's: both of one publisher, which counted b first. */
-static bool precedes(const struct apus_dp_reader *of_b, const struct apus_dp_reader *of_a)
-{
-	const struct apus_dp_sample *a = &of_a->inbox.history.entries[of_a->group.head];
-	const struct apus_dp_sample *b = &of_b->inbox.history.entries[of_b->group.head];
-	const apus_seq seq = apus_dp_history_extra(&of_b->inbox.history, b)->marks.group_seq;
-
-	return b->record.publisher.value &&
-	       b->record.publisher.value == a->record.publisher.value &&
-	       memcmp(b->record.writer.bytes, a->record.writer.bytes, 12) == 0 && seq > 0 &&
-	       seq < apus_dp_history_extra(&of_a->inbox.history, a)->marks.group_seq;
-}
-
 static const struct apus_dp_sample *head_of(const struct apus_dp_reader *r)
 {
 	return r->group.head == APUS_DP_NONE ? NULL : &r->inbox.history.entries[r->group.head];
 }
 
-/* The reader whose next sample has arrived first, of those behind the stamp `after`. */
-static struct apus_dp_reader *oldest_of(const struct apus_dp_subscriber *g, uint64_t after)
+static void set_head(struct apus_dp_reader *r, uint32_t idx)
 {
-	struct apus_dp_reader *oldest = NULL;
-
-	for (struct apus_dp_reader *r = g->roster.active; r; r = r->group.roster_next)
-		if (head_of(r) && head_of(r)->stamp > after &&
-		    (!oldest || head_of(r)->stamp < head_of(oldest)->stamp))
-			oldest = r;
-	return oldest;
-}
-
-/* The reader whose next sample comes first: by group number within a publisher, else by arrival. A reliable
- * reader passes its turn to the sample that it waits for, because it may have another publisher's samples behind
- * its own (ordered/two-publishers). */
-static struct apus_dp_reader *first_of(const struct apus_dp_subscriber *g)
-{
-	for (struct apus_dp_reader *r = oldest_of(g, 0); r; r = oldest_of(g, head_of(r)->stamp)) {
-		struct apus_dp_reader *first = r;
-
-		for (struct apus_dp_reader *q = g->roster.active; q; q = q->group.roster_next)
-			if (head_of(q) && precedes(q, first))
-				first = q;
-		if (first == r || r->config.reliable)
-			return first;
-	}
-	return NULL;
+	r->group.head = idx;
+	if (apus_dp_subscriber_is_ordered(r->config.subscriber))
+		apus_dp_heads_set(&r->config.subscriber->heads, &r->group.sorted, &r->inbox.history,
+				  idx, r->config.reliable);
 }
 
 /* Gives the reader's head a place: the highest stamp that its read or take may return. In the order by source, the
@@ -280,7 +246,7 @@ static void find_head(struct apus_dp_reader *r, const struct apus_dp_select *sel
 	r->group.listed_count = r->group.listed_next = 0;
 	while (!apus_dp_reader_sweep(r, now))
 		continue;
-	r->group.head = apus_dp_history_peek(h, select, APUS_DP_NONE, now);
+	set_head(r, apus_dp_history_peek(h, select, APUS_DP_NONE, now));
 	if (head_of(r))
 		return;
 	apus_dp_roster_review(r, select->sample_states == APUS_SAMPLE_NOT_READ &&
@@ -295,6 +261,7 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_s
 			    struct apus_mono now, void **users_out, uint32_t max)
 {
 	const bool is_ordered = apus_dp_subscriber_is_ordered(g);
+	struct apus_dp_head *first;
 	struct apus_dp_reader *r;
 	uint32_t count = 0;
 
@@ -310,11 +277,12 @@ uint32_t apus_dp_group_list(struct apus_dp_subscriber *g, const struct apus_dp_s
 		if (!is_ordered && head_of(r))
 			users_out[count++] = r->config.user;
 	}
-	while (is_ordered && count < max && (r = first_of(g))) {
+	while (is_ordered && count < max && (first = apus_dp_heads_first(&g->heads))) {
+		r = APUS_CONTAINER_OF(first, struct apus_dp_reader, group.sorted);
 		users_out[count++] = r->config.user;
 		if (g->frozen)
 			note_place(r);
-		r->group.head = apus_dp_history_peek(&r->inbox.history, select, r->group.head, now);
+		set_head(r, apus_dp_history_peek(&r->inbox.history, select, r->group.head, now));
 	}
 	return count;
 }

@@ -21,6 +21,7 @@
 #include <apus/group.h>
 
 #include "base/clock.h"
+#include "dataplane/reader/order/heads.h"
 #include "dataplane/reader/order/order.h"
 #include "dataplane/reader/roster.h"
 #include "dataplane/rhc/walk.h"
@@ -46,6 +47,7 @@ struct apus_dp_subscriber {
 	uint64_t frozen;       /* entries above this stamp are not to be seen now; 0: all are */
 	struct apus_dp_reader *first; /* its readers, linked by group.next */
 	struct apus_dp_roster roster;
+	struct apus_dp_heads heads;   /* of active readers, with ordered access */
 	struct apus_dp_select listed; /* what the latest list has selected */
 	struct apus_dp_order_group order;
 	struct apus_dp_awaited awaited;
@@ -68,7 +70,7 @@ void apus_dp_group_overtake(struct apus_dp_reader_state *s, apus_seq number, str
 /** A match ends: sets of its publisher that it has not passed can never be complete. */
 void apus_dp_group_unmatch(struct apus_dp_reader_state *state, struct apus_mono now);
 /** The readers that have something, as apus_subscriber_readers(); apus_dp_reader_config.user of each. Returns
- *  their number. It visits the active readers (roster.h), and with ordered access does so again for each entry. */
+ *  their number. It visits the active readers (roster.h) once. With ordered access an entry takes O(log n). */
 uint32_t apus_dp_group_list(struct apus_dp_subscriber *subscriber,
 			    const struct apus_dp_select *select, struct apus_mono now,
 			    void **users_out, uint32_t max);

@@ -25,6 +25,7 @@ dataplane_sources += files(
   'net/nack_frag.c',
   'net/network.c',
   'net/report.c',
+  'order/heads.c',
   'order/order.c',
   'order/release.c',
   'outage.c',

@@ -17,6 +17,8 @@ static void take_out(struct apus_dp_reader *r)
 		return;
 	if (roster->cursor == r)
 		roster->cursor = r->group.roster_next;
+	apus_dp_heads_set(&r->config.subscriber->heads, &r->group.sorted, NULL, APUS_DP_NONE,
+			  false);
 	roster->active_count -= !r->events.is_inactive;
 	APUS_DLIST_REMOVE(r, group.roster_next, group.roster_link);
 	r->group.roster_link = NULL;

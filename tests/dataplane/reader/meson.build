@@ -2,6 +2,7 @@
 foreach name : [
   'forged',
   'frag',
+  'heads',
   'lifespan',
   'run',
   'run_model',
