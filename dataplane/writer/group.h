@@ -27,9 +27,10 @@ struct apus_dp_publisher {
 	/* See order.h. */
 	struct {
 		struct apus_dp_writer *first; /* of the writers that have had an ordered reader */
+		uint32_t count;               /* of that list */
 		const struct apus_dp_writer *latest; /* has written the latest change… */
 		apus_seq before_latest;              /* …and all behind this group number */
-		struct apus_dp_timer timer;
+		struct apus_dp_timer timer; /* armed while a reader may have yet to be told */
 		struct apus_mono told_at;
 		int64_t retry_ns;
 	} order;

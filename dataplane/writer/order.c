@@ -7,8 +7,16 @@
 
 /* A publisher tells at most this often. The last samples of a burst can wait so long at a subscriber. */
 #define INTERVAL_NS (250 * APUS_NS_PER_US)
+/* Every writer tells, so many of them need a longer interval. Otherwise each write would find it over. */
+#define WRITER_INTERVAL_NS (8 * APUS_NS_PER_US)
 /* The interval doubles up to this while a reader in shared memory is behind. */
 #define RETRY_MAX_NS (32 * APUS_NS_PER_MS)
+
+static struct apus_mono next_round(const struct apus_dp_publisher *g, int64_t pause_ns)
+{
+	return apus_mono_add(g->order.told_at,
+			     apus_seq_max(pause_ns, g->order.count * WRITER_INTERVAL_NS));
+}
 
 /* The changes behind seq.handed have higher group numbers than this. */
 static apus_seq progress_of(const struct apus_dp_writer *w)
@@ -60,35 +68,40 @@ static bool tell(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 	return progress >= needed_of(w);
 }
 
-void apus_dp_order_tell(struct apus_dp_writer *w, struct apus_mono now)
+static void tell_all(struct apus_dp_writer *w, struct apus_mono now)
 {
 	struct apus_dp_publisher *g = w->config.publisher;
 	bool is_done = true;
 
-	if (!g || !g->order.first)
+	if (!g->order.first)
 		return;
 	for (struct apus_dp_writer *member = g->order.first; member; member = member->order.next)
 		APUS_DP_EACH_MATCH (s, member)
 			is_done &= tell(member, s);
 	g->order.told_at = now;
+	apus_dp_wheel_cancel(&w->worker->wheel, &g->order.timer);
 	if (is_done)
 		return;
 	g->order.retry_ns = apus_seq_min(2 * g->order.retry_ns + INTERVAL_NS, RETRY_MAX_NS);
-	apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer,
-			     apus_mono_add(now, g->order.retry_ns));
+	apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer, next_round(g, g->order.retry_ns));
+}
+
+void apus_dp_order_tell(struct apus_dp_writer *w, struct apus_mono now)
+{
+	if (w->config.publisher && apus_dp_timer_armed(&w->config.publisher->order.timer))
+		tell_all(w, now);
 }
 
 static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	apus_dp_order_tell(
-		APUS_CONTAINER_OF(timer, struct apus_dp_publisher, order.timer)->order.first, now);
+	tell_all(APUS_CONTAINER_OF(timer, struct apus_dp_publisher, order.timer)->order.first, now);
 }
 
 apus_seq apus_dp_order_number(struct apus_dp_writer *w, apus_seq seq)
 {
 	struct apus_dp_publisher *g = w->config.publisher;
 	const struct apus_mono now = w->worker->clock.told;
-	const struct apus_mono due = apus_mono_add(g->order.told_at, INTERVAL_NS);
+	const struct apus_mono due = next_round(g, INTERVAL_NS);
 
 	if (g->order.latest != w)
 		g->order.before_latest = g->group_seq;
@@ -98,7 +111,7 @@ apus_seq apus_dp_order_number(struct apus_dp_writer *w, apus_seq seq)
 	w->order.newest_group_seq = ++g->group_seq;
 	g->order.retry_ns = 0;
 	if (!apus_mono_before(now, due))
-		apus_dp_order_tell(w, now);
+		tell_all(w, now);
 	else if (g->order.first)
 		apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer, due);
 	return g->group_seq;
@@ -115,11 +128,13 @@ void apus_dp_order_adopt(struct apus_dp_writer *w, struct apus_mono now)
 		s->told_group_seq = 0;
 		if (!s->match->wants_progress || s->host.local)
 			continue;
-		if (!w->order.is_listed)
-			APUS_LIST_PUSH(g->order.first, w, order.next);
-		w->order.is_listed = true;
+		if (!w->order.link) {
+			APUS_DLIST_PUSH(g->order.first, w, order.next, order.link);
+			g->order.count++;
+		}
 		g->order.timer.fn = on_timer;
-		apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer, now);
+		apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer,
+				     (struct apus_mono){apus_seq_max(now.ns, next_round(g, 0).ns)});
 	}
 }
 
@@ -141,7 +156,11 @@ void apus_dp_order_leave(struct apus_dp_writer *w, struct apus_mono now)
 	if (!g)
 		return;
 	apus_dp_order_tell(w, now);
-	APUS_LIST_REMOVE(g->order.first, w, order.next);
+	if (w->order.link) {
+		APUS_DLIST_REMOVE(w, order.next, order.link);
+		w->order.link = NULL;
+		g->order.count--;
+	}
 	if (g->order.latest == w)
 		g->order.latest = NULL;
 	if (!g->order.first)
@@ -181,7 +200,7 @@ bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *read
 {
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, reader);
 
-	if (!s || !w->order.is_listed || !s->match->wants_progress || !apus_dp_sends_acknacks(s))
+	if (!s || !w->order.link || !s->match->wants_progress || !apus_dp_sends_acknacks(s))
 		return false;
 	if (!s->net.awaited)
 		send_reached(w, s, now);

@@ -5,7 +5,7 @@
  *
  * A reader on the network gets a PROGRESS submessage, and requests another if that is lost. A reader in shared
  * memory gets a word of its page, and a reader of the same worker asks with a call. A lone write tells at once,
- * and a series of writes at intervals. All calls need the worker lock.
+ * and a series of writes at intervals, which grow with the number of writers. All calls need the worker lock.
  */
 #ifndef APUS_DATAPLANE_WRITER_ORDER_H
 #define APUS_DATAPLANE_WRITER_ORDER_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Ordered access at group scope, on every route. The simulator adds loss, crashes and other vendors. */
+#include "dataplane/writer/group.h"
 #include "tests/api/support/route_pair.h"
 
 #include <apus/group.h>
@@ -410,6 +411,42 @@ static void only_takes_that_follow_the_list_keep_its_places(void **state)
 	route_close(&g.route);
 }
 
+/* A round of progress costs a message from each writer. */
+static void many_writers_tell_their_progress_in_few_rounds(void **)
+{
+	enum { MANY = 250 };
+	struct apus_writer *writers[MANY];
+	const struct apus_writer_options base = {sizeof(base), topics[2], &apus_shape_type};
+	struct apus_mono told_at;
+	struct group g;
+
+	open_group(&g, ROUTE_UDP, (struct setup){.max_samples = 4 * MANY, .max_written = 4});
+	for (int i = 0; i < MANY; i++) {
+		struct apus_writer_options o = base;
+
+		o.publisher = g.publisher;
+		assert_int_equal(apus_writer_new(g.route.w, &o, &writers[i]), 0);
+		route_match(&g.route, writers[i], 1, g.readers[2], 2 + (uint32_t)i);
+	}
+	for (int i = 0; i < MANY; i++) {
+		told_at = g.publisher->dp.order.told_at;
+		g.writers[3] = writers[i];
+		write_one(&g, 3);
+		take_all(&g);
+		if (g.publisher->dp.order.told_at.ns != told_at.ns)
+			assert_true(g.publisher->dp.order.told_at.ns - told_at.ns >= MSEC);
+	}
+	/* Once all is told, a writer leaves without another round. */
+	for (const int64_t end = route_now() + 60 * SEC;
+	     apus_dp_timer_armed(&g.publisher->dp.order.timer); route_poll(&g.route))
+		assert_true(route_now() < end);
+	told_at = g.publisher->dp.order.told_at;
+	apus_writer_destroy(writers[MANY / 2]);
+	assert_int_equal(g.publisher->dp.order.told_at.ns, told_at.ns);
+	assert_int_equal(g.publisher->dp.order.count, WRITERS + MANY - 1);
+	close_group(&g);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -425,6 +462,7 @@ int main(void)
 		cmocka_unit_test(forgotten_ends_hold_no_set_up),
 		cmocka_unit_test(a_replaced_sample_leaves_its_place_empty),
 		cmocka_unit_test(only_takes_that_follow_the_list_keep_its_places),
+		cmocka_unit_test(many_writers_tell_their_progress_in_few_rounds),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
