@@ -40,6 +40,7 @@ dataplane_sources += files(
   'service/shares.c',
   'sets.c',
   'shm.c',
+  'split.c',
   'stall.c',
   'status.c',
   'stored.c',

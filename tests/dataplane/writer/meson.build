@@ -15,6 +15,7 @@ foreach name : [
   'proof',
   'rate_limit',
   'special_cases',
+  'split',
   'tally',
 ]
   test('dataplane-writer-' + name, executable('test_' + name, 'test_' + name + '.c',
