@@ -42,6 +42,36 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 	return has_demoted;
 }
 
+static bool is_waited_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
+{
+	return s->net.report.lacked || apus_dp_writer_lags(w, s);
+}
+
+/* With nothing in flight, a subflow waits only for the readers that lack something, such as a joiner with its
+ * history. If those are few in a crowd, the others need not answer (a_joiner_draws_no_answers_from_a_crowd).
+ * A group learns from its common PINGs whom multicast reaches. */
+static bool try_ask_few(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			struct apus_mono now)
+{
+	struct apus_dp_subflow *st = &d->subflow;
+	uint32_t count = 0;
+
+	if (d->state_count < APUS_DP_CROWD || d->rules != APUS_DP_RULES_REPORTS ||
+	    st->answered_bytes < st->sent_bytes || st->is_behind ||
+	    apus_dp_addr_is_multicast(&d->addr))
+		return false;
+	APUS_DP_EACH_MEMBER (s, w, d)
+		count += is_waited_for(w, s);
+	if (!count || count > d->state_count / 2)
+		return false;
+	APUS_DP_EACH_MEMBER (s, w, d)
+		if (is_waited_for(w, s))
+			apus_dp_writer_heartbeat(w, s, APUS_DP_HB_ASK, now);
+	apus_dp_congestion_asked(&st->path->congestion, now);
+	st->asked_at = now;
+	return true;
+}
+
 /* Sending does not move the timer, so it may find that nothing is due yet. */
 void apus_dp_writer_subflow_fn(struct apus_dp_timer *timer, struct apus_mono now)
 {
@@ -63,7 +93,8 @@ void apus_dp_writer_subflow_fn(struct apus_dp_timer *timer, struct apus_mono now
 			apus_dp_subflow_release(st, st->sent_bytes);
 			apus_dp_congestion_timed_out(&st->path->congestion, now);
 		}
-		apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
+		if (due.action != APUS_DP_DO_TIME_OUT || !try_ask_few(w, d, now))
+			apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 	}
 	apus_dp_writer_send_more(w, d, now);
 	if (!has_demoted)

@@ -369,6 +369,33 @@ static void frequent_disposes_leave_once(void **state)
 	end();
 }
 
+static void a_joiner_draws_no_answers_from_a_crowd(void **state)
+{
+	enum { HISTORY = 200, JOINERS = 20 };
+
+	(void)state;
+	for (uint32_t loss = 0; loss <= 20; loss += 20) {
+		uint64_t answers;
+
+		begin((struct setup){.is_durable = true, .is_unfiltered = true});
+		for (int i = 0; i < HISTORY; i++)
+			write_change(0, APUS_ALIVE);
+		match(READERS - JOINERS);
+		wire_run(&pair, SETTLE);
+		answers = SUM(acknacks_sent);
+		wire_set(&pair, loss, 0, 0);
+		for (uint32_t count = READERS - JOINERS + 1; count <= READERS; count++) {
+			match(count);
+			wire_run(&pair, 20 * APUS_NS_PER_MS);
+		}
+		for (uint32_t i = 0; i < READERS; i++)
+			readers[i].written = HISTORY;
+		assert_int_equal(settle_and_check(), 0);
+		assert_in_range(SUM(acknacks_sent) - answers, JOINERS, 20 * JOINERS);
+		end();
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -377,6 +404,7 @@ int main(void)
 		cmocka_unit_test(no_loss_is_hidden_while_a_crowd_splits_and_joins),
 		cmocka_unit_test(subflows_that_wait_miss_nothing),
 		cmocka_unit_test(frequent_disposes_leave_once),
+		cmocka_unit_test(a_joiner_draws_no_answers_from_a_crowd),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
