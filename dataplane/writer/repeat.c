@@ -15,6 +15,8 @@
 /* The samples that one call examines, and the bytes that it copies. */
 #define SLICE_SAMPLES 2048
 #define SLICE_BYTES   (UINT32_C(256) << 10)
+/* A reader can add keys faster than its path carries their values, so the bytes are limited like the slots. */
+#define REPEAT_BYTES (UINT64_C(64) << 20)
 
 static bool is_owed(const struct apus_dp_writer *w, const struct apus_dp_entry *e)
 {
@@ -24,12 +26,13 @@ static bool is_owed(const struct apus_dp_writer *w, const struct apus_dp_entry *
 }
 
 /* Frees old repeats, and returns how many more a reader may have. A stopped reader leaves half of the
- * slots to the others. While slots are plenty, a repeat stays until all readers have its GAP. */
+ * slots and bytes to the others. While those are plenty, a repeat stays until all readers have its GAP. */
 static uint32_t make_room(struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
 	struct apus_dp_cache *c = &w->cache;
 	uint32_t left = c->repeat_count, own = 0,
 		 slot = apus_dp_cache_find_from(c, w->seq.first_repeat);
+	uint64_t bytes = 0, own_bytes = 0;
 
 	w->seq.first_repeat = w->seq.last + 1;
 	for (uint32_t next; left && slot != NONE; slot = next) {
@@ -40,13 +43,20 @@ static uint32_t make_room(struct apus_dp_writer *w, const struct apus_dp_writer_
 			continue;
 		left--;
 		if (e->seq <= w->seq.min_acked ||
-		    (c->repeat_count >= c->limits.repeat_slots / 4 && !is_owed(w, e))) {
+		    ((c->repeat_count >= c->limits.repeat_slots / 4 || bytes >= REPEAT_BYTES / 4) &&
+		     !is_owed(w, e))) {
 			apus_dp_cache_remove(c, slot);
 		} else {
+			const bool is_own = e->passed == s->idx && is_owed(w, e);
+
 			w->seq.first_repeat = apus_seq_min(w->seq.first_repeat, e->seq);
-			own += e->passed == s->idx && is_owed(w, e);
+			own += is_own;
+			bytes += e->payload_bytes;
+			own_bytes += is_own * e->payload_bytes;
 		}
 	}
+	if (own && bytes + own_bytes >= REPEAT_BYTES)
+		return 0;
 	return (uint32_t)apus_seq_max(
 		((int64_t)c->limits.repeat_slots - c->repeat_count - own + 1) / 2, 0);
 }

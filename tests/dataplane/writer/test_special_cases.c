@@ -333,6 +333,42 @@ static void a_value_that_is_repeated_for_one_reader_is_not_multicast(void **stat
 	assert_int_equal(count_sent(APUS_WIRE_DATA, GROUP), 0);
 }
 
+static enum apus_dp_repeat_state repeat_all(uint32_t reader)
+{
+	struct apus_dp_repeat job = {.reader = fan.snapshot->match[reader].guid,
+				     .is_for_all = true};
+	enum apus_dp_repeat_state result;
+
+	apus_dp_worker_take_turn(fan.worker);
+	result = apus_dp_writer_repeat(fan.writer, &job, fan.now);
+	apus_dp_worker_end_turn(fan.worker);
+	return result;
+}
+
+static void a_reader_that_takes_no_values_gets_half_of_their_bytes(void **)
+{
+	struct apus_dp_writer_config config;
+	struct apus_dp_cache *cache;
+	uint32_t count = 0;
+
+	begin(2, no_filter, (struct fan_options){.reliable = true, .depth = 1});
+	fan.hear = nullptr;
+	config = fan.writer->config;
+	config.cache.repeat_slots = 100;
+	config.cache.payload_bytes_max = 1 << 20;
+	renew_writer(&config);
+	write_x(1);
+	cache = &fan.writer->cache;
+	cache->entries[apus_dp_cache_find(cache, 1)].payload_bytes = 1 << 20;
+	while (repeat_all(0) != APUS_DP_REPEAT_BLOCKED)
+		count++;
+	assert_int_equal(count, 32);
+	assert_int_not_equal(repeat_all(1), APUS_DP_REPEAT_BLOCKED);
+	fan_ack(&fan, 0, 1 + count, 0, 2);
+	assert_int_not_equal(repeat_all(0), APUS_DP_REPEAT_BLOCKED);
+	assert_true(cache->repeat_count < 20);
+}
+
 /* The next datagram of the same turn may acknowledge the sample, and so free its payload. */
 static void a_repair_that_refers_to_its_payload_leaves_at_once(void **state)
 {
@@ -590,6 +626,7 @@ int main(void)
 		TEST(a_record_that_varies_by_peer_is_not_multicast),
 		TEST(a_gap_is_split_at_the_match),
 		TEST(a_value_that_is_repeated_for_one_reader_is_not_multicast),
+		TEST(a_reader_that_takes_no_values_gets_half_of_their_bytes),
 		TEST(a_repair_that_refers_to_its_payload_leaves_at_once),
 		TEST(a_report_from_the_future_ends_no_flight),
 		TEST(the_clock_of_a_member_hides_no_queue),
