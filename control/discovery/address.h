@@ -11,7 +11,6 @@
 
 #include "control/graph/graph.h"
 #include "control/policy/path_size.h"
-#include "dataplane/core/path_mtu.h"
 
 struct apus_ctl_discovery;
 
@@ -51,8 +50,7 @@ struct apus_ctl_address {
 	uint8_t win_count;   /**< times that traffic has moved here for its speed */
 	float latest_ms;     /**< the round trip of its latest probe */
 	struct apus_ctl_path_size size; /**< zero until a writer sends there */
-	uint32_t demands
-		[APUS_DP_DEMAND_KINDS]; /**< on the path to this host, as of their last test */
+	uint32_t demands[2];            /**< by enum apus_dp_demand, as of their last test */
 	uint32_t heartbeat_count; /**< of the built-in writer that has sent a probe of the size, */
 	uint8_t writer_idx;       /**< which is this one */
 	uint8_t size_answers;     /**< ACKNACKs to probes of one size */

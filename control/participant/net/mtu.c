@@ -268,6 +268,7 @@ static bool take_demand(const struct apus_participant *p, const struct apus_ctl_
 {
 	const uint32_t old_count = a->demands[kind];
 
+	static_assert(sizeof(a->demands) == APUS_DP_DEMAND_KINDS * sizeof(old_count));
 	a->demands[kind] = kind == APUS_DP_DEMAND_SIZE ? p->net->mtu->searches
 						       : p->workers[0]->config.uses_ecn;
 	for (uint32_t i = 0; i < p->worker_count; i++)
