@@ -432,8 +432,7 @@ void keeper_defer(struct store *store, struct source *s, const struct apus_raw_s
 	w->deferred_seq = sample->seq;
 }
 
-/* A writer's own change sets its logical times. Another store may have the last changes of a new origin's
- * predecessor. */
+/* A writer's own change sets its logical times. */
 static void note_heard(struct store *store, const struct change *c)
 {
 	const struct writer_state *w = c->source->user;
@@ -457,8 +456,6 @@ static void note_heard(struct store *store, const struct change *c)
 	if (c->row.sample.source_time_ns <= c->row.sample.reception_time_ns)
 		raise_to(&logical_time, c->row.sample.source_time_ns / NS_PER_MS * 1000);
 	raise_to(&d->logical_time, logical_time);
-	if (!c->origin->heard_seq && !c->depth)
-		mirror_schedule(store, version, d->last_id);
 	if (c->row.sample.seq > c->origin->heard_seq &&
 	    c->origin->last_logical_time < logical_time && !mirror_has(store, version, &c->row))
 		c->origin->last_logical_time = logical_time;
@@ -608,6 +605,10 @@ static void keep_change(struct store *store, struct change *c)
 		reject(store, c->source, sample->seq);
 	} else if (!is_held) {
 		note_change(store, w);
+		/* Another store may have the last changes of a new origin's predecessor. That goes for a copy too,
+		 * because each version is copied on its own. */
+		if (!c->origin->heard_seq && !c->depth)
+			mirror_schedule(store, w->version, store->database.last_id);
 		(c->source->is_of_store ? note_copied : note_heard)(store, c);
 		add(store, c, previous);
 		note_overlap(&store->database, w, c->origin->first_logical_time);

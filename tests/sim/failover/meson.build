@@ -63,3 +63,5 @@ test('sim-failover-wrong-clock-at-first-start', sim_failover, args: '1001894734'
 test('sim-failover-unheard-value', sim_failover, args: '748227412', suite: 'unit', timeout: 120)
 # A gateway that was cut off brings its day after the next gateway's day has been confirmed.
 test('sim-failover-overlapping-day', sim_failover, args: '394324705', suite: 'unit', timeout: 120)
+# A store that has missed a gateway copies two of its days, which differ in their versions, in the wrong order.
+test('sim-failover-copied-versions', sim_failover, args: '94', suite: 'unit', timeout: 120)
