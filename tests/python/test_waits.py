@@ -74,9 +74,9 @@ def test_asynchronous_waits_end_by_events(pair, start):
     run(main())
 
 
-def test_an_idle_wait_does_not_poll(desk, calls):
+def test_an_idle_wait_does_not_poll(quiet, calls):
     with pytest.raises(TimeoutError):
-        run(desk.writer("T", Point).wait_matched_async(1, 0.6))
+        run(quiet.writer("T", Point).wait_matched_async(1, 0.6))
     assert calls.count("wait_matched") < 20
 
 
