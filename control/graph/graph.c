@@ -659,14 +659,6 @@ static int add_participant(struct apus_ctl_graph *g,
 	return result;
 }
 
-static bool is_loopback(const struct apus_dp_addr *addr)
-{
-	static const uint8_t one[16] = {[15] = 1};
-
-	return addr->family == AF_INET ? addr->ip[12] == 127
-				       : memcmp(addr->ip, one, sizeof(one)) == 0;
-}
-
 /* What a server tells came from the server's host: whether they are on ours their addresses say. Loopback alone
  * is the address of whoever uses nothing else; beside others it says nothing. */
 static bool on_this_host(const struct apus_ctl_graph *g,
@@ -680,7 +672,7 @@ static bool on_this_host(const struct apus_ctl_graph *g,
 		if (!apus_dp_addr_from_locator(&at->at[i], &addr))
 			continue;
 		usable++;
-		if (is_loopback(&addr))
+		if (apus_dp_addr_is_loopback(&addr))
 			loopback++;
 		else if (apus_ctl_locators_same_host(&g->config.locators, &addr))
 			return true;

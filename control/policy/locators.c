@@ -17,13 +17,6 @@ struct ranked {
 	uint32_t priority;
 };
 
-static bool is_loopback(const struct apus_dp_addr *addr)
-{
-	static const uint8_t one[16] = {[15] = 1};
-
-	return addr->family == AF_INET ? addr->ip[12] == 127 : memcmp(addr->ip, one, 16) == 0;
-}
-
 static bool is_wildcard(const struct apus_dp_addr *addr)
 {
 	static const uint8_t none[16];
@@ -47,7 +40,7 @@ static bool is_own(const struct apus_ctl_locator_policy *policy, const struct ap
 static bool is_this_host(const struct apus_ctl_locator_policy *policy,
 			 const struct apus_dp_addr *addr)
 {
-	return apus_ctl_is_channel(addr) || is_loopback(addr) || is_own(policy, addr);
+	return apus_ctl_is_channel(addr) || apus_dp_addr_is_loopback(addr) || is_own(policy, addr);
 }
 
 bool apus_ctl_locators_same_host(const struct apus_ctl_locator_policy *policy,
@@ -121,7 +114,7 @@ bool apus_ctl_locators_allowed(const struct apus_ctl_locator_policy *policy,
 {
 	if (in_list(&policy->deny, addr))
 		return false;
-	if (is_wildcard(addr) || (policy->no_loopback && is_loopback(addr)))
+	if (is_wildcard(addr) || (policy->no_loopback && apus_dp_addr_is_loopback(addr)))
 		return false;
 	return policy->allow.count == 0 || in_list(&policy->allow, addr);
 }
@@ -144,7 +137,7 @@ static bool passes(const struct apus_ctl_locator_policy *policy, bool same_host,
 		return false;
 	if (apus_dp_addr_is_multicast(addr))
 		return policy->multicast;
-	if (is_loopback(addr))
+	if (apus_dp_addr_is_loopback(addr))
 		return same_host;
 	/* A socket bound to 127.0.0.1 reaches this host's other addresses, but no other host. */
 	return !policy->loopback_only || same_host;

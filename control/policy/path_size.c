@@ -23,7 +23,8 @@ void apus_ctl_path_size_begin_ecn(struct apus_ctl_path_size *s)
 
 bool apus_ctl_path_size_confirms(const struct apus_ctl_path_size *s)
 {
-	return s->probe_bytes == APUS_CTL_ECN_PROBE ? !s->drops_ecn : s->probe_bytes == s->bytes;
+	return s->probe_bytes == APUS_CTL_ECN_PROBE ? s->ecn == APUS_DP_ECN_PASSES
+						    : s->probe_bytes == s->bytes;
 }
 
 void apus_ctl_path_size_note(struct apus_ctl_path_size *s, bool has_arrived)
@@ -31,7 +32,7 @@ void apus_ctl_path_size_note(struct apus_ctl_path_size *s, bool has_arrived)
 	const bool is_in_use = s->probe_bytes == s->bytes;
 
 	if (s->probe_bytes == APUS_CTL_ECN_PROBE) {
-		s->drops_ecn = !has_arrived;
+		s->ecn = has_arrived ? APUS_DP_ECN_PASSES : APUS_DP_ECN_DROPPED;
 		if (has_arrived || ++s->losses == LOSSES_ABOVE)
 			s->probe_bytes = 0;
 		return;

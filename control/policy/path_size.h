@@ -5,12 +5,12 @@
  * A round confirms the size in use, and then tries a slightly larger one. If either result is a surprise,
  * a binary search follows. Meanwhile the size in use is the largest that is known to pass.
  *
- * The same probes test whether ECN-capable datagrams pass. One loss ends their use, and one answer restores it.
+ * The same probes test whether ECN-capable datagrams pass. One answer begins their use, and one loss ends it.
  */
 #ifndef APUS_CONTROL_POLICY_PATH_SIZE_H
 #define APUS_CONTROL_POLICY_PATH_SIZE_H
 
-#include <stdint.h>
+#include "dataplane/io/transport.h"
 
 /** As `probe_bytes`: a small ECN-capable probe. */
 #define APUS_CTL_ECN_PROBE 4
@@ -23,7 +23,7 @@ struct apus_ctl_path_size {
 	uint16_t ceiling_bytes; /* larger sizes have failed in this round */
 	uint16_t probe_bytes;   /* the size to try; 0: the round is over */
 	uint8_t losses;         /* of probes of that size */
-	bool drops_ecn;
+	enum apus_dp_ecn ecn;
 };
 
 void apus_ctl_path_size_begin(struct apus_ctl_path_size *s);

@@ -23,13 +23,13 @@ enum apus_dp_demand { APUS_DP_DEMAND_SIZE, APUS_DP_DEMAND_ECN, APUS_DP_DEMAND_KI
 struct apus_dp_host_size {
 	uint8_t ip[16];
 	uint32_t bytes;
-	bool drops_ecn;
+	enum apus_dp_ecn ecn;
 };
 
 /** Sizes are UDP payloads. The control plane owns `hosts`. */
 struct apus_dp_path_sizes {
-	uint32_t usual_bytes, group_bytes, host_count;
-	bool group_drops_ecn;
+	struct apus_dp_host_size usual, group;
+	uint32_t host_count;
 	struct apus_dp_host_size *hosts; /* those that differ from the usual, sorted */
 };
 
@@ -51,34 +51,26 @@ static inline int apus_dp_host_size_compare(const void *a, const void *b)
 	return memcmp(a, b, sizeof(((struct apus_dp_host_size *)0)->ip));
 }
 
+/** What the path to an address carries. */
+static inline const struct apus_dp_host_size *apus_dp_path_host(const struct apus_dp_path_mtu *mtu,
+								const struct apus_dp_addr *to)
+{
+	const struct apus_dp_path_sizes *s = &mtu->sizes;
+	const struct apus_dp_host_size *host;
+
+	if (APUS_LIKELY(!s->host_count))
+		return &s->usual;
+	if (apus_dp_addr_is_multicast(to))
+		return &s->group;
+	host = bsearch(to->ip, s->hosts, s->host_count, sizeof(*host), apus_dp_host_size_compare);
+	return host ? host : &s->usual;
+}
+
 /** The longest UDP payload that reaches an address; UINT32_MAX if paths are not probed. */
 static inline uint32_t apus_dp_path_bytes(const struct apus_dp_path_mtu *mtu,
 					  const struct apus_dp_addr *to)
 {
-	const struct apus_dp_path_sizes *s = &mtu->sizes;
-	const struct apus_dp_host_size *host;
-
-	if (APUS_LIKELY(!s->host_count))
-		return s->usual_bytes;
-	if (apus_dp_addr_is_multicast(to))
-		return s->group_bytes;
-	host = bsearch(to->ip, s->hosts, s->host_count, sizeof(*host), apus_dp_host_size_compare);
-	return host ? host->bytes : s->usual_bytes;
-}
-
-/** True if ECN-capable probes to an address have vanished. */
-static inline bool apus_dp_path_drops_ecn(const struct apus_dp_path_mtu *mtu,
-					  const struct apus_dp_addr *to)
-{
-	const struct apus_dp_path_sizes *s = &mtu->sizes;
-	const struct apus_dp_host_size *host;
-
-	if (APUS_LIKELY(!s->host_count))
-		return false;
-	if (apus_dp_addr_is_multicast(to))
-		return s->group_drops_ecn;
-	host = bsearch(to->ip, s->hosts, s->host_count, sizeof(*host), apus_dp_host_size_compare);
-	return host && host->drops_ecn;
+	return apus_dp_path_host(mtu, to)->bytes;
 }
 
 /** Notes that a property of a path matters, so that the control plane probes it. */

@@ -4,23 +4,13 @@
 
 #include "dataplane/flow/path.h"
 
-#include <netinet/in.h>
-
-/* Loopback has no queue, and a marked datagram costs more to send. */
-static bool is_loopback(const struct apus_dp_addr *addr)
-{
-	return addr->family == AF_INET ? addr->ip[12] == IN_LOOPBACKNET
-				       : !memcmp(addr->ip, &in6addr_loopback, sizeof(addr->ip));
-}
-
 bool apus_dp_is_ecn_capable(struct apus_dp_out *out, const struct apus_dp_addr *to)
 {
 	const struct apus_dp_worker *w = APUS_CONTAINER_OF(out, struct apus_dp_worker, out);
-	const struct apus_dp_path *path =
-		is_loopback(to) ? nullptr : apus_dp_path_find(w->paths, to);
+	const struct apus_dp_path *path = apus_dp_path_find(w->paths, to);
 
 	if (!path || !path->best_effort_count || path->congestion.mode == APUS_DP_PATH_COMPETING)
 		return false;
 	apus_dp_path_note_demand(&out->mtu, APUS_DP_DEMAND_ECN, to);
-	return !apus_dp_path_drops_ecn(&out->mtu, to);
+	return apus_dp_path_host(&out->mtu, to)->ecn == APUS_DP_ECN_PASSES;
 }

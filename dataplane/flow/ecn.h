@@ -10,8 +10,8 @@
  * makes CoDel mark. The exception is a path that competes with other traffic. Its window follows loss, so its packets
  * stay droppable.
  *
- * Some tunnels and firewalls drop ECN-capable UDP. As in QUIC (RFC 9000 §13.4.2), a path is trusted until probes show
- * that (control/participant/net/mtu.c).
+ * Some tunnels and firewalls drop ECN-capable UDP. So a path gets plain datagrams until an ECN-capable probe has
+ * passed (control/participant/net/mtu.c). Paths within this host have no queue, and are never probed.
  */
 #ifndef APUS_DATAPLANE_FLOW_ECN_H
 #define APUS_DATAPLANE_FLOW_ECN_H

@@ -99,6 +99,17 @@ static inline bool apus_dp_addr_is_multicast(const struct apus_dp_addr *addr)
 				       : addr->family == AF_INET6 && addr->ip[0] == 0xff;
 }
 
+/** True for 127.0.0.0/8 and ::1. */
+static inline bool apus_dp_addr_is_loopback(const struct apus_dp_addr *addr)
+{
+	static const uint8_t one[16] = {[15] = 1};
+
+	return addr->family == AF_INET ? addr->ip[12] == 127 : !memcmp(addr->ip, one, sizeof(one));
+}
+
+/** What probes have shown of ECN-capable datagrams on a path. Among several paths the highest value decides. */
+enum apus_dp_ecn : uint8_t { APUS_DP_ECN_UNTESTED, APUS_DP_ECN_PASSES, APUS_DP_ECN_DROPPED };
+
 static inline struct apus_locator apus_dp_addr_to_locator(const struct apus_dp_addr *addr)
 {
 	struct apus_locator locator = {.kind = addr->family == AF_INET6 ? APUS_LOCATOR_UDPV6

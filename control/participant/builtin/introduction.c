@@ -4,6 +4,7 @@
 
 #include "control/participant/builtin/security.h"
 #include "control/participant/builtin/builtin.h"
+#include "control/participant/net/net.h"
 #include "base/error.h"
 #include "dataplane/writer/writer.h"
 
@@ -26,6 +27,7 @@ static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoin
 		       struct apus_mono now)
 {
 	const struct apus_ctl_builtin_pair *pair = apus_ctl_sedp_of(p, writer);
+	const struct apus_mono since = apus_mono_add(now, -WAIT_MAX_NS);
 	struct apus_dp_writer *sedp = pair->writer;
 	struct apus_ctl_match *m = NULL;
 	bool is_awaited = false;
@@ -40,8 +42,8 @@ static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoin
 		const struct apus_guid peer = apus_guid_make(&prefix, pair->reader->eid);
 
 		is_awaited = !reader->is_local && !apus_ctl_endpoint_is_reliable(reader) &&
-			     apus_dp_writer_awaits_reader(sedp, &peer, seq,
-							  apus_mono_add(now, -WAIT_MAX_NS));
+			     (apus_dp_writer_awaits_reader(sedp, &peer, seq, since) ||
+			      apus_ctl_mtu_is_testing(p, reader->participant, since));
 	}
 	apus_dp_worker_end_turn(p->control);
 	return is_awaited;

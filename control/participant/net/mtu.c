@@ -116,7 +116,7 @@ int apus_ctl_mtu_open(struct apus_participant *p)
 					       .max_bytes = (uint16_t)max_bytes,
 					       .bytes = (uint16_t)MIN(usual_bytes, max_bytes)};
 	m->searches = count > 1;
-	m->sizes.usual_bytes = m->sizes.group_bytes = m->searches ? m->first.bytes : UINT32_MAX;
+	m->sizes.usual.bytes = m->sizes.group.bytes = m->searches ? m->first.bytes : UINT32_MAX;
 	if (!m->searches)
 		return 0;
 	p->control->out.pack_bytes = m->first.base_bytes;
@@ -165,7 +165,7 @@ static struct apus_dp_host_size strictest(const struct apus_participant *p,
 			continue;
 		if (p->net->mtu->searches)
 			host.bytes = MIN(host.bytes, all[i].size.bytes);
-		host.drops_ecn |= all[i].size.drops_ecn;
+		host.ecn = MAX(host.ecn, all[i].size.ecn);
 	}
 	return host;
 }
@@ -174,8 +174,7 @@ static struct apus_dp_host_size strictest(const struct apus_participant *p,
 static struct apus_dp_path_sizes list_sizes(const struct apus_participant *p,
 					    struct apus_dp_host_size *hosts)
 {
-	struct apus_dp_path_sizes s = {.usual_bytes = p->net->mtu->sizes.usual_bytes,
-				       .hosts = hosts};
+	struct apus_dp_path_sizes s = {.usual = p->net->mtu->sizes.usual, .hosts = hosts};
 	struct apus_ctl_address_cursor at = {0};
 	const struct apus_ctl_address *a;
 
@@ -185,17 +184,18 @@ static struct apus_dp_path_sizes list_sizes(const struct apus_participant *p,
 		if (!is_in_use(at.participant, a))
 			continue;
 		host = strictest(p, at.participant);
-		if (a->is_in_group && (!s.group_bytes || host.bytes < s.group_bytes))
-			s.group_bytes = host.bytes;
-		s.group_drops_ecn |= a->is_in_group && host.drops_ecn;
-		if (host.bytes == s.usual_bytes && !host.drops_ecn)
+		if (a->is_in_group) {
+			s.group.bytes = s.group.bytes ? MIN(s.group.bytes, host.bytes) : host.bytes;
+			s.group.ecn = MAX(s.group.ecn, host.ecn);
+		}
+		if (host.bytes == s.usual.bytes && host.ecn == APUS_DP_ECN_UNTESTED)
 			continue;
 		memcpy(host.ip, a->addr.ip, sizeof(host.ip));
 		if (hosts)
 			hosts[s.host_count] = host;
 		s.host_count++;
 	}
-	s.group_bytes = s.group_bytes ? s.group_bytes : s.usual_bytes;
+	s.group.bytes = s.group.bytes ? s.group.bytes : s.usual.bytes;
 	return s;
 }
 
@@ -206,7 +206,7 @@ void apus_ctl_mtu_publish(struct apus_participant *p)
 		apus_ctl_graph_freed(p->graph) + apus_ctl_discovery_validations(p->discovery);
 	struct apus_dp_path_sizes sizes;
 
-	if (!m || !(m->has_news || m->changes_seen != changes))
+	if (!m->has_news && m->changes_seen == changes)
 		return;
 	sizes = list_sizes(p, NULL);
 	if (sizes.host_count) {
@@ -256,7 +256,7 @@ static void share(const struct apus_participant *p, const struct apus_ctl_addres
 		if (other == a || other->token != a->token || !other->size.bytes)
 			continue;
 		other->size.bytes = a->size.bytes;
-		other->size.drops_ecn = a->size.drops_ecn;
+		other->size.ecn = a->size.ecn;
 		memcpy(other->demands, a->demands, sizeof(a->demands));
 		end_round(p, other, 1, now);
 	}
@@ -284,7 +284,7 @@ void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_addres
 	struct apus_ctl_address_cursor at = {0};
 	const struct apus_ctl_address *known;
 
-	if (!m || !a)
+	if (!a)
 		return;
 	m->has_news |= !a->size.bytes || (is_in_group && !a->is_in_group);
 	a->is_in_group |= is_in_group;
@@ -300,10 +300,20 @@ void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_addres
 		if (known->token != a->token || !known->size.bytes || known == a)
 			continue;
 		a->size.bytes = known->size.bytes;
-		a->size.drops_ecn = known->size.drops_ecn;
+		a->size.ecn = known->size.ecn;
 	}
-	schedule(p, a, apus_mono_now());
+	a->watched = apus_mono_now();
+	schedule(p, a, a->watched);
 	apus_dp_worker_wake(p->control);
+}
+
+bool apus_ctl_mtu_is_testing(const struct apus_participant *p,
+			     const struct apus_ctl_participant *peer, struct apus_mono since)
+{
+	const struct apus_ctl_address *a = apus_ctl_discovery_validated(p->discovery, peer);
+
+	return p->workers[0]->config.uses_ecn && a && a->watched.ns &&
+	       a->size.ecn == APUS_DP_ECN_UNTESTED && apus_mono_before(since, a->watched);
 }
 
 static void note_answer(const struct apus_participant *p, const struct apus_ctl_participant *peer,
@@ -317,7 +327,7 @@ static void note_answer(const struct apus_participant *p, const struct apus_ctl_
 	a->size_answers = 0;
 	*probe = (struct apus_ctl_probe){0};
 	apus_ctl_path_size_note(&a->size, has_passed);
-	p->net->mtu->has_news |= a->size.bytes != old.bytes || a->size.drops_ecn != old.drops_ecn;
+	p->net->mtu->has_news |= a->size.bytes != old.bytes || a->size.ecn != old.ecn;
 	if (!a->size.probe_bytes && old.probe_bytes != APUS_CTL_ECN_PROBE &&
 	    take_demand(p, peer, a, APUS_DP_DEMAND_ECN))
 		apus_ctl_path_size_begin_ecn(&a->size);

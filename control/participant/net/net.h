@@ -187,6 +187,9 @@ int apus_ctl_mtu_open(struct apus_participant *p);
 /** Follows the size of the path to an address from now on, because long datagrams may go there. */
 void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_address *a,
 			bool is_in_group);
+/** True while the first round of probes to a peer is under way, if it began after `since`. */
+bool apus_ctl_mtu_is_testing(const struct apus_participant *p,
+			     const struct apus_ctl_participant *peer, struct apus_mono since);
 apus_ctl_prober_fn apus_ctl_mtu_probe;
 void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token);
 /** Tells the workers the sizes that have changed. No worker lock is held. */

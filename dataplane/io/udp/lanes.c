@@ -46,12 +46,6 @@ static bool bind_beside(int fd, const struct apus_dp_udp *u)
 	return is_bound;
 }
 
-static bool is_loopback(const struct apus_dp_addr *addr)
-{
-	return addr->family == AF_INET6 ? memcmp(addr->ip, &in6addr_loopback, sizeof(addr->ip)) == 0
-					: addr->ip[12] == IN_LOOPBACKNET;
-}
-
 /* A socket that is bound to the loopback address cannot send to other hosts, and its lanes must not. */
 static bool may_reach(const struct apus_dp_udp *u, const struct apus_dp_addr *host)
 {
@@ -61,7 +55,8 @@ static bool may_reach(const struct apus_dp_udp *u, const struct apus_dp_addr *ho
 	if (getsockname(u->socket[0].fd, &name.any, &(socklen_t){sizeof(name)}) != 0)
 		return false;
 	apus_dp_udp_addr_of(&name, &own);
-	return !is_loopback(&own) || is_loopback(host) || apus_dp_addr_is_multicast(host);
+	return !apus_dp_addr_is_loopback(&own) || apus_dp_addr_is_loopback(host) ||
+	       apus_dp_addr_is_multicast(host);
 }
 
 static int open_lane(const struct apus_dp_udp *u, const struct apus_dp_addr *host)
