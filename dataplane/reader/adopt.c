@@ -27,10 +27,10 @@ static void end_match(struct apus_dp_reader_state *s, bool has_parted, struct ap
 	struct apus_dp_ended_match ended = {s->guid};
 
 	s->durable.is_ending = true;
-	if (s->order.first)
+	if (s->order.leader)
 		apus_dp_order_flush(s, now);
 	apus_dp_shm_set_ring(s, NULL, now);
-	if (s->order.first)
+	if (s->order.leader)
 		apus_dp_order_unmatch(s);
 	apus_dp_resume_unmatch(s, now);
 	if (!s->reliable && s->net.window.started && !s->net.is_deleted &&
@@ -128,7 +128,7 @@ static bool refresh_match(struct apus_dp_reader_state *s, const struct apus_dp_w
 	s->peer = m->peer;
 	s->net.addr = m->unicast;
 	if (m->shm != s->shm) {
-		if (s->order.first)
+		if (s->order.leader)
 			apus_dp_order_flush(s, now);
 		apus_dp_shm_set_ring(s, m->shm, now);
 		if (!m->shm) /* the window knows nothing of the log */
@@ -279,17 +279,16 @@ static void adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 	r->has_new_filter = true;
 }
 
-/* The end of a match can admit samples of the subscriber's other readers, whose previous filters may be
- * freed already. */
-static void adopt_group_filters(const struct apus_dp_reader *reader)
+void apus_dp_reader_adopt_group_filter(struct apus_dp_reader *reader)
 {
-	for (struct apus_dp_reader *r = reader->config.subscriber->first; r; r = r->group.next) {
-		/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). */
-		const struct apus_dp_reader_snapshot *snap = atomic_load(&r->port.snapshot);
+	const struct apus_dp_reader_snapshot *snap;
 
-		if (r != reader && snap && snap->generation != r->adopted_generation)
-			adopt_filter(r, snap);
-	}
+	if (!apus_dp_subscriber_is_ordered(reader->config.subscriber))
+		return;
+	/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). */
+	snap = atomic_load(&reader->port.snapshot);
+	if (snap && snap->filter_generation != reader->inbox.filter_generation)
+		adopt_filter(reader, snap);
 }
 
 /* ---- snapshots ------------------------------------------------------------------------------ */
@@ -303,8 +302,6 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 
 	if (!snap || snap->generation == reader->adopted_generation)
 		return;
-	if (apus_dp_subscriber_is_ordered(reader->config.subscriber))
-		adopt_group_filters(reader);
 	if (!snap->is_partial)
 		adopt_filter(reader, snap);
 	has_new_filter = reader->has_new_filter;

@@ -177,13 +177,26 @@ void apus_dp_group_overtake(struct apus_dp_reader_state *s, apus_seq number, str
 		settle(s, false, now);
 }
 
+static bool has_sets(const struct apus_dp_subscriber *g)
+{
+	for (const struct apus_dp_reader *r = g->first; r; r = r->group.next)
+		for (uint32_t slot = 0; r->inbox.sets && slot < r->states_used; slot++)
+			if (r->inbox.sets[slot].first)
+				return true;
+	return false;
+}
+
 void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 {
+	struct apus_dp_subscriber *g = s->reader->config.subscriber;
 	apus_seq part;
 
 	if (!s->reader->inbox.options.group_end)
 		return;
-	s->reader->config.subscriber->awaited.count = 0;
+	g->awaited.count = 0;
+	g->may_have_sets = g->may_have_sets && has_sets(g);
+	if (!g->may_have_sets)
+		return;
 	part = set_of(s)->first ? set_of(s)->group : 0;
 	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));) {
 		struct apus_dp_set *set = set_of(t);

@@ -51,6 +51,7 @@ struct apus_dp_subscriber {
 	struct apus_dp_select listed; /* what the latest list has selected */
 	struct apus_dp_order_group order;
 	struct apus_dp_awaited awaited;
+	bool may_have_sets; /* false: no reader has a part of a coherent set */
 };
 
 /** True for ordered access at group scope. NULL is allowed. */

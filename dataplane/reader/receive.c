@@ -342,6 +342,8 @@ enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *
 		s->began = s->began ? s->began : first_intact(s, a->seq);
 		a->began = s->began;
 		a->lost = has_lost(s, a);
+		if (apus_dp_arrival_is_in_set(a) && r->inbox.options.group_end)
+			r->config.subscriber->may_have_sets = true;
 	}
 	if (a->has_data) {
 		if ((steps & APUS_DP_STEP_CONVERT) && (result = convert(s, a)))

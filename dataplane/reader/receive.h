@@ -38,8 +38,8 @@ static inline enum apus_dp_admit_result apus_dp_reader_admit(struct apus_dp_read
 							     struct apus_dp_arrival *a,
 							     struct apus_dp_reception *reception)
 {
-	return APUS_UNLIKELY(s->order.first) ? apus_dp_order_admit(s, a, reception)
-					     : apus_dp_reader_admit_now(s, a, reception);
+	return APUS_UNLIKELY(s->order.leader) ? apus_dp_order_admit(s, a, reception)
+					      : apus_dp_reader_admit_now(s, a, reception);
 }
 
 static APUS_ALWAYS_INLINE void apus_dp_reception_begin(struct apus_dp_reader *r,

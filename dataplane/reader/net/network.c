@@ -131,7 +131,7 @@ void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mo
 	}
 	if (s->net.assemblies)
 		apus_dp_reader_sweep_fragments(s);
-	if (APUS_UNLIKELY(s->order.first))
+	if (APUS_UNLIKELY(s->order.leader))
 		apus_dp_order_wake(s, now);
 	apus_dp_reader_note_lost(s);
 }

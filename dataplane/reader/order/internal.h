@@ -11,9 +11,14 @@
 #define ASK_MAX_NS   (256 * APUS_NS_PER_MS)
 
 /* A loop that declares `t`, over the subscriber's matches with the publisher of the match `s`. */
-#define EACH_PEER(t, s)                                            \
-	for (struct apus_dp_reader_state * (t) = (s)->order.first; \
-	     (t) && (t)->order.first == (s)->order.first; (t) = (t)->order.next)
+#define EACH_PEER(t, s)                                              \
+	for (struct apus_dp_reader_state * (t) = peers_of(s)->first; \
+	     (t) && (t)->order.leader == (s)->order.leader; (t) = (t)->order.next)
+
+static inline struct apus_dp_order_peers *peers_of(const struct apus_dp_reader_state *s)
+{
+	return &s->order.leader->order.peers;
+}
 
 static inline struct apus_dp_subscriber *group_of(const struct apus_dp_reader_state *s)
 {
@@ -41,7 +46,7 @@ static inline void pass(struct apus_dp_reader_state *s, apus_seq number)
 
 static inline void catch_up(struct apus_dp_reader_state *s)
 {
-	pass(s, s->order.first->order.all_passed);
+	pass(s, peers_of(s)->all_passed);
 }
 
 /* The writer's next change has this number, and cannot be admitted yet. */

@@ -47,7 +47,7 @@ static apus_seq passed_by(struct apus_dp_reader_state *s)
 
 bool apus_dp_order_is_due(const struct apus_dp_reader_state *s, apus_seq number)
 {
-	if (s->order.first->order.all_passed >= number - 1)
+	if (peers_of(s)->all_passed >= number - 1)
 		return true;
 	EACH_PEER(t, s)
 	if (t != s && t->order.passed < number - 1 && passed_by(t) < number - 1)
@@ -68,7 +68,7 @@ void apus_dp_order_wake(struct apus_dp_reader_state *s, struct apus_mono now)
 /* No other writer has the number of an admitted change, so all have passed it. */
 static void pass_all(struct apus_dp_reader_state *s, apus_seq number)
 {
-	apus_seq *all_passed = &s->order.first->order.all_passed;
+	apus_seq *all_passed = &peers_of(s)->all_passed;
 	apus_seq least = number;
 
 	pass(s, number);
@@ -172,7 +172,7 @@ void apus_dp_order_progress(struct apus_dp_reader_state *s, const struct apus_wi
 	struct apus_dp_order_match *o = &s->order;
 	struct apus_dp_held *head = head_of(s);
 
-	if (!o->first || !is_remote(s))
+	if (!o->leader || !is_remote(s))
 		return;
 	/* A change with a number that its writer has never given must not block the match. */
 	if (head && head->link.seq <= p->seq && o->number > p->group_seq)

@@ -31,13 +31,19 @@ struct apus_dp_progress {
 	apus_seq seq, group_seq;
 };
 
+/** What the matches with one publisher share. One of them, their *leader*, stores it. */
+struct apus_dp_order_peers {
+	struct apus_dp_reader_state *first, *last; /* in the subscriber's list */
+	apus_seq all_passed; /* each match has passed it, though its `passed` may lag */
+};
+
 /** A match's part. */
 struct apus_dp_order_match {
-	struct apus_dp_reader_state *first; /* with that publisher; NULL: the match is not merged */
-	struct apus_dp_reader_state *next;  /* in the subscriber's list */
+	struct apus_dp_reader_state *leader;       /* NULL: the match is not merged */
+	struct apus_dp_reader_state *next, **link; /* in the subscriber's list */
+	struct apus_dp_order_peers peers;          /* valid in the leader */
 	apus_seq passed;
-	apus_seq all_passed; /* of `first`: each match has passed it, though its `passed` may lag */
-	apus_seq number;     /* of the writer's next change, if that `is_waiting` */
+	apus_seq number; /* of the writer's next change, if that `is_waiting` */
 	bool is_waiting;
 	bool has_twin;      /* another reader has matched the same writer */
 	bool has_requested; /* a refused change, since the latest ask_at */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Admits the changes that have waited for other writers of their publisher; see order.h. */
+#include "base/list.h"
 #include "dataplane/reader/order/internal.h"
 
 /* ---- releasing what waits ------------------------------------------------------------------- */
@@ -143,7 +144,7 @@ void apus_dp_order_release(struct apus_dp_subscriber *subscriber, struct apus_mo
 		return;
 	g->is_releasing = true;
 	for (struct apus_dp_reader_state *s = g->first; s; s = s->order.next) {
-		if (s == s->order.first) {
+		if (s == peers_of(s)->first) {
 			if (!release_publisher(s, now))
 				due = now;
 			least = first_waiting(s);
@@ -183,22 +184,32 @@ static void set_merged(struct apus_dp_reader_state *s, bool is_merged)
 		s->reader->inbox.peers.peers[s->slot].is_merged = is_merged;
 }
 
-/* Returns where a new match goes among the others of its publisher. They follow the order in which their writers
- * end a coherent set, so that one round releases it. */
-static struct apus_dp_reader_state **join(struct apus_dp_reader_state *s)
+/* Not for the first match of the subscriber's list. */
+static struct apus_dp_reader_state *previous(const struct apus_dp_reader_state *s)
 {
-	struct apus_dp_reader_state **link = &s->order.first->order.next;
+	return APUS_CONTAINER_OF(s->order.link, struct apus_dp_reader_state, order.next);
+}
 
-	EACH_PEER(t, s)
-	{
+/* Puts a new match among the others of its publisher. Behind the first one, they follow the order in which their
+ * writers end a coherent set, so that one round releases it. A new writer usually belongs at the end. */
+static void join(struct apus_dp_reader_state *s)
+{
+	struct apus_dp_order_peers *peers = peers_of(s);
+	struct apus_dp_reader_state *at = peers->last;
+
+	if (peers->all_passed) {
+		EACH_PEER(t, s)
 		catch_up(t);
-		if (t->eid.value == s->eid.value)
-			t->order.has_twin = s->order.has_twin = true;
-		if (t->eid.value < s->eid.value)
-			link = &t->order.next;
+		peers->all_passed = 0;
 	}
-	s->order.first->order.all_passed = 0;
-	return link;
+	for (; at != peers->first && at->eid.value >= s->eid.value; at = previous(at))
+		if (at->eid.value == s->eid.value)
+			at->order.has_twin = s->order.has_twin = true;
+	if (peers->first->eid.value == s->eid.value)
+		peers->first->order.has_twin = s->order.has_twin = true;
+	APUS_DLIST_PUSH(at->order.next, s, order.next, order.link);
+	if (at == peers->last)
+		peers->last = s;
 }
 
 void apus_dp_order_match(struct apus_dp_reader_state *s)
@@ -212,11 +223,14 @@ void apus_dp_order_match(struct apus_dp_reader_state *s)
 	subscriber->order.worker = s->reader->worker;
 	subscriber->order.timer.fn = on_timer;
 	for (link = &subscriber->order.first; *link && !same_publisher(*link, s);)
-		link = &(*link)->order.next;
-	s->order = (struct apus_dp_order_match){.first = *link ? *link : s};
-	if (*link)
-		link = join(s);
-	APUS_LIST_PUSH(*link, s, order.next);
+		link = &peers_of(*link)->last->order.next;
+	if (*link) {
+		s->order = (struct apus_dp_order_match){.leader = (*link)->order.leader};
+		join(s);
+	} else {
+		s->order = (struct apus_dp_order_match){.leader = s, .peers = {s, s}};
+		APUS_DLIST_PUSH(*link, s, order.next, order.link);
+	}
 	set_merged(s, true);
 	if (!s->reader->config.sink)
 		apus_dp_inbox_plan(&s->reader->inbox);
@@ -264,16 +278,36 @@ void apus_dp_order_flush(struct apus_dp_reader_state *s, struct apus_mono now)
 	apus_dp_order_wake(s, now);
 }
 
+/* Replaces a leader that has left the list. This visits all its peers, so the one in the middle succeeds it: half of
+ * them leave before that one, whether the oldest go first or the newest. */
+static void replace_leader(const struct apus_dp_order_peers *peers)
+{
+	struct apus_dp_reader_state *const end = peers->last->order.next;
+	struct apus_dp_reader_state *middle = peers->first;
+	uint32_t count = 0;
+
+	for (auto t = peers->first; t != end; t = t->order.next)
+		if (++count % 2 == 0)
+			middle = middle->order.next;
+	middle->order.peers = *peers;
+	for (auto t = peers->first; t != end; t = t->order.next)
+		t->order.leader = middle;
+}
+
 void apus_dp_order_unmatch(struct apus_dp_reader_state *s)
 {
 	struct apus_dp_order_group *g = &group_of(s)->order;
+	struct apus_dp_order_peers *peers = peers_of(s);
 
-	for (struct apus_dp_reader_state *t = s->order.next; t && t->order.first == s;
-	     t = t->order.next) {
-		catch_up(t);
-		t->order.first = s->order.next;
+	APUS_DLIST_REMOVE(s, order.next, order.link);
+	if (peers->first != peers->last) {
+		if (s == peers->first)
+			peers->first = s->order.next;
+		if (s == peers->last)
+			peers->last = previous(s);
+		if (s == s->order.leader)
+			replace_leader(peers);
 	}
-	APUS_LIST_REMOVE(g->first, s, order.next);
 	s->order = (struct apus_dp_order_match){0};
 	set_merged(s, false);
 	if (g->first)

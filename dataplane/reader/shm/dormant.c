@@ -52,7 +52,7 @@ static void read_page(struct apus_dp_shm_in *end, struct apus_mono now)
 	}
 	if (APUS_UNLIKELY(end->last == 0))
 		apus_dp_shm_count_outage(end->state);
-	if (APUS_UNLIKELY(end->state->reader->config.subscriber) && end->state->order.first)
+	if (APUS_UNLIKELY(end->state->reader->config.subscriber) && end->state->order.leader)
 		apus_dp_order_wake(end->state, now);
 }
 

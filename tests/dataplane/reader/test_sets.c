@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { READERS = 2, WRITERS = 2, END = -1 /* of a set, in `first` */ };
+enum { READERS = 2, WRITERS = 8, END = -1 /* of a set, in `first` */ };
 
 static struct wire_pair p;
 static struct apus_dp_subscriber sub;
@@ -22,14 +22,19 @@ static struct apus_dp_reader *reader[READERS];
 static struct apus_dp_reader_snapshot *snapshot[READERS];
 static uint64_t generation;
 static struct apus_sample taken[32];
+static struct apus_eid addressee; /* of changes; 0: all readers */
+static bool is_merged;            /* the writers have the extensions that ordered access needs */
+
+/* The writers of the second publisher, bit w. */
+enum { SECOND_PUBLISHER = 0xa8 };
 
 static struct apus_eid writer_eid(int w)
 {
 	return (struct apus_eid){(uint32_t)(w + 1) << 8 | 2};
 }
 
-/* Publishes which of the writers reader r is matched with: bit w. */
-static void match(int r, unsigned writers, bool reliable)
+/* Publishes which of the writers reader r is matched with: bit w. The worker has yet to apply that. */
+static void publish(int r, unsigned writers, bool reliable)
 {
 	static const uint8_t ip[4] = {127, 0, 0, 1};
 	struct apus_dp_reader_snapshot *s = calloc(1, sizeof(*s) + WRITERS * sizeof(s->match[0]));
@@ -42,14 +47,20 @@ static void match(int r, unsigned writers, bool reliable)
 				.guid = apus_guid_make(&p.a.prefix, writer_eid(w)),
 				.match_id = (uint64_t)(10 * r + w + 1),
 				.reliable = reliable,
-				.publisher = {0x108},
+				.peer.features = is_merged,
+				.publisher = {SECOND_PUBLISHER >> w & 1 ? 0x208 : 0x108},
 				.lease_ns = APUS_INFINITE_NS,
 				.lifespan_ns = APUS_INFINITE_NS,
 				.unicast = apus_dp_addr_v4(ip, 1)};
 	apus_dp_reader_publish(&p.epoch, &reader[r]->port, s, &retired);
-	wire_run(&p, 100 * APUS_NS_PER_US);
 	free(snapshot[r]);
 	snapshot[r] = s;
+}
+
+static void match(int r, unsigned writers, bool reliable)
+{
+	publish(r, writers, reliable);
+	wire_run(&p, 100 * APUS_NS_PER_US);
 	/* As if greeted by name: the submessages below name no reader. */
 	for (uint32_t i = 0; i < reader[r]->match_count; i++)
 		reader[r]->matches[i]->net.window.heartbeat_seen = true;
@@ -57,7 +68,7 @@ static void match(int r, unsigned writers, bool reliable)
 
 struct setting {
 	uint8_t scope;
-	bool reliable, keep_all, ordered, plain;
+	bool reliable, keep_all, ordered, plain, merged;
 	uint32_t max_samples;
 	uint32_t depth;
 };
@@ -65,6 +76,7 @@ struct setting {
 static void open_readers(const struct setting *o)
 {
 	wire_pair_init(&p, 1);
+	is_merged = o->merged;
 	sub = (struct apus_dp_subscriber){.access_scope = o->scope,
 					  .coherent_access = true,
 					  .ordered_access = o->ordered,
@@ -76,7 +88,7 @@ static void open_readers(const struct setting *o)
 			.reliable = o->reliable,
 			.type = &apus_shape_type,
 			.payload_bytes_max = 256,
-			.match_max = 4,
+			.match_max = WRITERS,
 			.held_max = 16,
 			.subscriber = &sub,
 			.user = &reader[r],
@@ -130,6 +142,7 @@ static void say(int w, apus_seq seq, const char *color, uint32_t kind, apus_seq 
 	uint8_t buffer[512], payload[256], hash[16] = {0};
 	struct apus_wire_builder b;
 	struct apus_wire_data_out d = {
+		.reader = addressee,
 		.writer = writer_eid(w),
 		.seq = seq,
 		.qos = &(const struct apus_wire_inline_out){
@@ -446,6 +459,21 @@ static void a_group_set_breaks_as_a_whole(void **state)
 	close_readers();
 }
 
+static void a_set_breaks_after_departures_that_left_it_alone(void **)
+{
+	open_readers(&group);
+	match(1, 1 << 1 | 1 << 3 | 1 << 5, true);
+	match(1, 1 << 1 | 1 << 3, true); /* before any set */
+	say(0, 1, "RED", 0, 1, 1, 1);
+	say(0, 2, NULL, 0, END, 1, 2);
+	match(1, 1 << 1, true); /* a writer of the other publisher */
+	assert_int_equal(counters(0)->sets_dropped.value, 0);
+	match(1, 0, true);
+	assert_int_equal(counters(0)->sets_dropped.value, 1);
+	NOTHING(0);
+	close_readers();
+}
+
 static void a_gap_breaks_a_set_of_a_reader_without_a_filter(void **state)
 {
 	(void)state;
@@ -523,6 +551,117 @@ static void readers_come_in_group_order(void **state)
 	close_readers();
 }
 
+static const struct setting merged = {
+	.scope = APUS_SCOPE_GROUP, .reliable = true, .ordered = true, .merged = true};
+
+/* Returns the number of samples with data. */
+static int take_all(void)
+{
+	int count = 0;
+
+	for (int r = 0; r < READERS; r++)
+		while (take(r, 1))
+			count += taken[0].info.valid_data;
+	return count;
+}
+
+/* Each of the writers of one publisher sends a sample. The earliest, of writer `slow`, arrives last. */
+static void expect_wait_for(int slow, unsigned writers, apus_seq seq, int sample_count)
+{
+	const apus_seq first = seq * WRITERS;
+	apus_seq number = first;
+
+	for (int i = 1; i <= WRITERS; i++) {
+		const int w = (slow + i) % WRITERS;
+
+		if (!(writers >> w & 1))
+			continue;
+		assert_int_equal(take_all(), 0);
+		send_heartbeat(w, seq, seq - 1);
+		say(w, seq, "RED", 0, 0, 0, w == slow ? first : ++number);
+	}
+	assert_int_equal(take_all(), sample_count);
+}
+
+/* Writers of two publishers join and leave at any place of the merge. Some have both readers. */
+static void the_merge_waits_for_exactly_the_matched_writers(void **)
+{
+	unsigned matched[READERS] = {1 << 0, 1 << 1}, seed = 1;
+	apus_seq seq = 0;
+
+	open_readers(&merged);
+	for (int step = 0; step < 400; step++) {
+		const int r = rand_r(&seed) % READERS;
+
+		matched[r] ^= 1u << rand_r(&seed) % WRITERS;
+		if (step % 16 == 15)
+			matched[r] = 0;
+		match(r, matched[r], true);
+		for (int w = 0; w < WRITERS; w++) {
+			const unsigned peers = SECOND_PUBLISHER >> w & 1
+						       ? SECOND_PUBLISHER
+						       : ~(unsigned)SECOND_PUBLISHER;
+			const unsigned writers = (matched[0] | matched[1]) & peers;
+
+			if (writers >> w & 1)
+				expect_wait_for(w, writers, ++seq,
+						__builtin_popcount(matched[0] & peers) +
+							__builtin_popcount(matched[1] & peers));
+		}
+	}
+	close_readers();
+}
+
+static void a_new_writer_has_passed_nothing(void **)
+{
+	open_readers(&merged);
+	say(0, 1, "RED", 0, 0, 0, 1);
+	say(1, 1, "RED", 0, 0, 0, 2);
+	assert_int_equal(take_all(), 2);
+	match(1, 1 << 1 | 1 << 2, true);
+	say(0, 2, "RED", 0, 0, 0, 3);
+	assert_int_equal(take_all(), 0);
+	say(2, 1, "RED", 0, 0, 0, 4);
+	assert_int_equal(take_all(), 2);
+	close_readers();
+}
+
+static void the_merge_waits_for_both_readers_of_a_writer(void **)
+{
+	for (int w = 0; w < 2; w++) {
+		open_readers(&merged);
+		match(!w, 1 << 0 | 1 << 1, true);
+		addressee = reader[w]->eid;
+		say(w, 1, "RED", 0, 0, 0, 1);
+		addressee = (struct apus_eid){0};
+		say(!w, 1, "RED", 0, 0, 0, 2);
+		assert_int_equal(take_all(), 1);
+		say(w, 1, "RED", 0, 0, 0, 1);
+		assert_int_equal(take_all(), 2);
+		close_readers();
+	}
+}
+
+static enum apus_dp_verdict reject_all(const void *, const uint8_t *, size_t)
+{
+	return APUS_DP_REJECT;
+}
+
+/* The old filter may be freed by then. */
+static void a_departure_admits_by_the_new_filter_of_another_reader(void **)
+{
+	open_readers(&merged);
+	match(1, 1 << 1 | 1 << 2, true);
+	say(1, 1, "BLUE", 0, 0, 0, 2); /* both wait for writer 2 */
+	say(0, 1, "RED", 0, 0, 0, 3);
+	NOTHING(1);
+	apus_dp_inbox_set_filter(&reader[1]->inbox, reject_all, NULL, 1);
+	publish(0, 0, true);
+	match(1, 1 << 1 | 1 << 2, true); /* without a filter */
+	EXPECT(1, 1);
+	close_readers();
+}
+
 static void the_view_is_frozen_between_begin_and_end(void **state)
 {
 	(void)state;
@@ -567,11 +706,16 @@ int main(void)
 		cmocka_unit_test(a_departure_drops_an_open_set),
 		cmocka_unit_test(a_group_set_waits_for_all_writers),
 		cmocka_unit_test(a_group_set_breaks_as_a_whole),
+		cmocka_unit_test(a_set_breaks_after_departures_that_left_it_alone),
 		cmocka_unit_test(a_gap_breaks_a_set_of_a_reader_without_a_filter),
 		cmocka_unit_test(best_effort_drops_a_set_without_its_last_sample),
 		cmocka_unit_test(a_part_that_comes_after_a_broken_one_is_dropped),
 		cmocka_unit_test(a_marker_behind_a_waiting_set_is_requested_again),
 		cmocka_unit_test(readers_come_in_group_order),
+		cmocka_unit_test(the_merge_waits_for_exactly_the_matched_writers),
+		cmocka_unit_test(a_new_writer_has_passed_nothing),
+		cmocka_unit_test(the_merge_waits_for_both_readers_of_a_writer),
+		cmocka_unit_test(a_departure_admits_by_the_new_filter_of_another_reader),
 		cmocka_unit_test(the_view_is_frozen_between_begin_and_end),
 		cmocka_unit_test(others_ignore_sets),
 	};
