@@ -61,6 +61,24 @@ static void check_entries(const struct apus_dp_history *h)
 	apus_invariant(indexed == (h->is_indexed ? listed : 0));
 }
 
+/* Each list by related identity is doubly linked, and in the order of arrival. */
+static void check_related(const struct apus_dp_history *h)
+{
+	const struct apus_dp_links *links = h->related.links;
+
+	for (uint32_t idx = h->first; h->related.is_on && idx != NONE; idx = h->entries[idx].next) {
+		const apus_seq seq = apus_dp_history_extra(h, &h->entries[idx])->marks.related_seq;
+		uint32_t next;
+
+		if (!seq || apus_wire_is_original(seq))
+			continue;
+		next = links[idx].next;
+		apus_invariant(h->entries[links[idx].prev].place == APUS_DP_ENTRY_STORED);
+		apus_invariant(next == NONE || (links[next].prev == idx &&
+						h->entries[idx].stamp < h->entries[next].stamp));
+	}
+}
+
 static void check_instance(const struct apus_dp_history *h, const struct apus_dp_instance *i)
 {
 	const struct apus_dp_instances *t = &h->instances;
@@ -103,6 +121,7 @@ void apus_dp_history_check(struct apus_dp_history *h)
 	h->unchecked = 0;
 	check_order(h);
 	check_entries(h);
+	check_related(h);
 	for (const struct apus_dp_instance *i = t->items; i < t->items + t->keys.used; i++) {
 		if (!i->handle)
 			continue;

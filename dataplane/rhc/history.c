@@ -80,7 +80,8 @@ bool apus_dp_history_init(struct apus_dp_history *h, const struct apus_dp_histor
 	apus_dp_history_set_deadline(h, o->deadline_ns, h->instances.clock);
 	apus_dp_history_set_purge(h, o->purge_no_writers_ns, o->purge_disposed_ns,
 				  h->instances.clock);
-	return resize(h, o->grows ? FIRST_ENTRIES : count, arena, NULL);
+	return resize(h, o->grows ? FIRST_ENTRIES : count, arena, NULL) &&
+	       (o->grows || o->by_source || apus_dp_related_reserve(h, arena));
 }
 
 void apus_dp_history_fini(struct apus_dp_history *h)
@@ -91,6 +92,7 @@ void apus_dp_history_fini(struct apus_dp_history *h)
 					   h->entries[idx].record.slot_ref);
 	h->entries_used = 0;
 	apus_dp_block_fini(&h->block, h->options.instances.budget);
+	apus_dp_related_fini(h);
 	apus_dp_instances_fini(&h->instances);
 }
 

@@ -25,6 +25,7 @@
 #include "base/invariant.h"
 #include "dataplane/core/marks.h"
 #include "dataplane/rhc/instance.h"
+#include "dataplane/rhc/related_index.h"
 #include "dataplane/rhc/state_index.h"
 
 /** Why there is no room: DDS SampleRejectedStatusKind, and the lack of memory for a payload. */
@@ -118,6 +119,7 @@ struct apus_dp_history {
 	uint32_t unchecked;                 /* see check.c */
 	uint32_t entry_count, entries_used; /* entries from entries_used on are untouched */
 	struct apus_dp_block block;
+	struct apus_dp_related_index related;
 };
 
 /** Lays the history out in `arena`. is_late: each instance may withhold a sample beyond the limits.

@@ -6,6 +6,7 @@ dataplane_sources += files(
   'instance.c',
   'last_value.c',
   'late.c',
+  'related_index.c',
   'sets.c',
   'state_index.c',
   'sweep.c',

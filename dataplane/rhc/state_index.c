@@ -149,7 +149,7 @@ static void report(const struct apus_dp_history *h, uint32_t idx)
 		apus_dp_watched_fire_key(h->index.watched, h->entries[idx].instance_idx + 1);
 }
 
-void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx)
+static APUS_ALWAYS_INLINE void add_to_class(struct apus_dp_history *h, uint32_t idx)
 {
 	const struct apus_dp_sample *e = &h->entries[idx];
 	const unsigned k = class_of(h, e);
@@ -161,6 +161,13 @@ void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx)
 	report(h, idx);
 }
 
+void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx)
+{
+	add_to_class(h, idx);
+	if (APUS_UNLIKELY(h->related.is_on))
+		apus_dp_related_add(h, idx);
+}
+
 void apus_dp_index_remove(struct apus_dp_history *h, uint32_t idx)
 {
 	const struct apus_dp_sample *e = &h->entries[idx];
@@ -169,6 +176,8 @@ void apus_dp_index_remove(struct apus_dp_history *h, uint32_t idx)
 		h->instances.occupied[e->instance_idx / 64] &=
 			~(UINT64_C(1) << e->instance_idx % 64);
 	unlink_entry(h, idx);
+	if (APUS_UNLIKELY(h->related.is_on))
+		apus_dp_related_remove(h, idx);
 }
 
 void apus_dp_index_update(struct apus_dp_history *h, uint32_t idx)
@@ -181,7 +190,7 @@ void apus_dp_index_update(struct apus_dp_history *h, uint32_t idx)
 	for (unsigned left = states_of(to) & ~states_of(from); left; left &= left - 1)
 		h->index.gains[__builtin_ctz(left)]++;
 	unlink_entry(h, idx);
-	apus_dp_index_add(h, idx);
+	add_to_class(h, idx);
 }
 
 void apus_dp_index_update_instance(struct apus_dp_history *h, const struct apus_dp_instance *i)
@@ -191,7 +200,7 @@ void apus_dp_index_update_instance(struct apus_dp_history *h, const struct apus_
 		apus_dp_index_update(h, idx);
 }
 
-static APUS_NOINLINE void switch_on(struct apus_dp_history *h)
+APUS_NOINLINE void apus_dp_index_switch_on(struct apus_dp_history *h)
 {
 	h->is_indexed = true;
 	for (unsigned k = 0; k < APUS_DP_STATE_LISTS; k++)
@@ -214,7 +223,7 @@ static void select_lists(struct apus_dp_history *h, const struct apus_dp_select 
 				 by_sample[s->sample_states % 4];
 
 	if (!h->is_indexed)
-		switch_on(h);
+		apus_dp_index_switch_on(h);
 	h->index.walking = h->index.filled & (classes | classes << APUS_DP_STATE_CLASSES);
 }
 
@@ -326,7 +335,7 @@ uint32_t apus_dp_index_next_instance(struct apus_dp_history *h, const struct apu
 void apus_dp_index_report_to(struct apus_dp_history *h, struct apus_dp_watched *watched)
 {
 	if (!h->is_indexed)
-		switch_on(h);
+		apus_dp_index_switch_on(h);
 	h->index.watched = watched;
 }
 

@@ -59,6 +59,8 @@ static inline uint32_t apus_dp_find_bit(const uint64_t *bits, uint32_t k, uint32
 	return end;
 }
 
+/** Adds all entries to an index that is off. */
+void apus_dp_index_switch_on(struct apus_dp_history *h);
 /** An entry has entered the history, or has left it. The index is on. */
 void apus_dp_index_add(struct apus_dp_history *h, uint32_t idx);
 void apus_dp_index_remove(struct apus_dp_history *h, uint32_t idx);

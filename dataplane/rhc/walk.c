@@ -4,6 +4,9 @@
 
 #define NONE APUS_DP_NONE
 
+/* A scan of up to this many entries needs no index. */
+#define SHORT_SCAN 64
+
 bool apus_dp_select_wants(const struct apus_dp_history *h, const struct apus_dp_select *s,
 			  const struct apus_dp_sample *e)
 {
@@ -42,7 +45,7 @@ static const struct apus_dp_instance *named(struct apus_dp_history *h,
 
 static bool is_short(const struct apus_dp_history *h)
 {
-	return h->sample_count + h->invalid_count <= 64;
+	return h->sample_count + h->invalid_count <= SHORT_SCAN;
 }
 
 /* The index is in the order of arrival. By source, it can only say which instance comes next, and a
@@ -57,6 +60,15 @@ static bool has_masks(const struct apus_dp_select *s)
 	return s->instance_states | s->sample_states | s->view_states;
 }
 
+/* Returns true if the access goes by related identity. Among many replies to one request, the state
+ * index may skip more, because it passes over those that masks or a bookmark exclude. */
+static bool begin_related(struct apus_dp_history *h, const struct apus_dp_select *s)
+{
+	return s->related_writer && s->related_seq && !h->options.by_source &&
+	       (h->related.is_on || !is_short(h)) && apus_dp_related_begin(h, s) &&
+	       !((has_masks(s) || s->bookmark) && apus_dp_related_exceeds(h, SHORT_SCAN));
+}
+
 struct apus_dp_walk apus_dp_walk_narrow(struct apus_dp_history *h, struct apus_dp_walk walk)
 {
 	const struct apus_dp_select *s = walk.select;
@@ -66,6 +78,8 @@ struct apus_dp_walk apus_dp_walk_narrow(struct apus_dp_history *h, struct apus_d
 
 		walk.all = NONE;
 		walk.one = i ? i->first : NONE;
+	} else if (begin_related(h, s)) {
+		walk.by_index = walk.by_related = true;
 	} else if ((has_masks(s) || (s->bookmark && !is_short(h))) && may_use_index(h)) {
 		walk.by_index = apus_dp_index_begin(h, s);
 	}

@@ -23,6 +23,9 @@ struct apus_dp_select {
 	uint64_t stamp_max;      /* entries up to this stamp; 0: all */
 	apus_dp_keep_fn *match;  /* a further condition, or NULL */
 	void *match_context;
+	/* `match` accepts only entries with this related identity. NULL, or a number of 0: any. */
+	const struct apus_guid *related_writer;
+	apus_seq related_seq;
 	struct apus_dp_select_mark
 		*bookmark; /* or NULL; needs a `match` whose results never change */
 };
@@ -30,9 +33,10 @@ struct apus_dp_select {
 struct apus_dp_walk {
 	const struct apus_dp_select *select; /* NULL: all entries */
 	struct apus_mono now;
-	uint32_t all; /* the next entry by reception */
-	uint32_t one; /* the next entry of the present instance */
-	bool by_index;
+	uint32_t all;    /* the next entry by reception */
+	uint32_t one;    /* the next entry of the present instance */
+	bool by_index;   /* an index supplies the entries: that by state, */
+	bool by_related; /* or that by related identity */
 	bool take;
 };
 
@@ -61,10 +65,15 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_walk_step(struct apus_dp_history *h,
 {
 	uint32_t idx = w->one;
 
+	if (idx != APUS_DP_NONE && APUS_UNLIKELY(w->by_related))
+		idx = w->one = apus_dp_related_next_in_instance(h, idx);
 	while (idx == APUS_DP_NONE) {
 		struct apus_dp_instance *i;
 
-		idx = w->by_index ? apus_dp_index_next(h) : w->all;
+		if (w->by_index)
+			idx = w->by_related ? apus_dp_related_next(h) : apus_dp_index_next(h);
+		else
+			idx = w->all;
 		if (idx == APUS_DP_NONE)
 			return idx;
 		w->all = h->entries[idx].next;

@@ -159,6 +159,59 @@ static void test_related(void **state)
 	apus_participant_destroy(p);
 }
 
+static void reply(const struct apus_guid *client, int key, int64_t request, int32_t x)
+{
+	struct apus_shape v = {.x = x};
+
+	snprintf(v.color, sizeof(v.color), "%d", key);
+	assert_int_equal(apus_write_related(w, &v, APUS_ALIVE, INT64_MIN, client, request), 0);
+}
+
+/* A history that is long enough for the index by related identity. Each instance keeps one reply. */
+static void take_many_related(const struct apus_qos *reader_qos)
+{
+	constexpr int requests = 200;
+	const struct apus_guid client = {{1, 2, 3}}, other = {{9}};
+	struct apus_select by = {.related_writer = &other, .related_seq = 1};
+
+	open_pair("139", NULL, reader_qos);
+	for (int k = 1; k <= requests; k++)
+		reply(&client, k, k, k);
+	assert_int_equal(apus_take(r, s, 16, &by), 0);
+	for (int k = 1; k <= requests; k++)
+		reply(&client, requests + k, k, -k);
+	/* The first reply to request 1 is taken, and that to request 2 is replaced. */
+	assert_int_equal(apus_take(r, s, 1, NULL), 1);
+	assert_int_equal(x_of(&s[0]), 1);
+	assert_int_equal(apus_return(r, s, 1), 0);
+	reply(&other, 2, 2, 0);
+	by.related_writer = &client;
+	for (int step = 0; step < requests; step++) {
+		const int k = 1 + step * 77 % requests, count = k <= 2 ? 1 : 2;
+
+		by.related_seq = k;
+		assert_int_equal(apus_take(r, s, 16, &by), count);
+		assert_int_equal(x_of(&s[0]), count == 2 ? k : -k);
+		assert_int_equal(x_of(&s[count - 1]), -k);
+		assert_int_equal(apus_return(r, s, count), 0);
+		assert_int_equal(apus_take(r, s, 16, &by), 0);
+	}
+	assert_int_equal(apus_take(r, s, 16, NULL), 1);
+	assert_int_equal(x_of(&s[0]), 0);
+	apus_participant_destroy(p);
+}
+
+static void test_many_related(void **state)
+{
+	struct apus_qos q;
+
+	(void)state;
+	apus_qos_reader_default(&q);
+	take_many_related(&q);
+	q.max_samples = q.max_instances = 500;
+	take_many_related(&q);
+}
+
 /* A writer that unregisters disposes only if it is told to; what is dead is purged after its delay. */
 static void test_life_cycle(void **state)
 {
@@ -236,9 +289,8 @@ static void test_by_source(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_next_instance),
-		cmocka_unit_test(test_related),
-		cmocka_unit_test(test_life_cycle),
+		cmocka_unit_test(test_next_instance), cmocka_unit_test(test_related),
+		cmocka_unit_test(test_many_related),  cmocka_unit_test(test_life_cycle),
 		cmocka_unit_test(test_by_source),
 	};
 

@@ -25,7 +25,6 @@ static inline void catch_up(struct apus_dp_reader *r, struct apus_mono now)
 struct selection {
 	struct apus_dp_select select;
 	const struct apus_dp_history *history;
-	const struct apus_select *related;     /* with a related writer, or NULL */
 	const struct apus_dp_predicate *query; /* or NULL */
 };
 
@@ -35,9 +34,10 @@ static bool matches(void *context, const struct apus_dp_sample *e)
 	const struct apus_dp_marks *m = &apus_dp_history_extra(s->history, e)->marks;
 	const struct apus_dp_slot *slot = apus_dp_slot_of(e->record.slot_ref);
 
-	if (s->related && (!m->related_seq || apus_wire_is_original(m->related_seq) ||
-			   !apus_guid_equal(&m->related_writer, s->related->related_writer) ||
-			   (s->related->related_seq && s->related->related_seq != m->related_seq)))
+	if (s->select.related_writer &&
+	    (!m->related_seq || apus_wire_is_original(m->related_seq) ||
+	     !apus_guid_equal(&m->related_writer, s->select.related_writer) ||
+	     (s->select.related_seq && s->select.related_seq != m->related_seq)))
 		return false;
 	return !s->query || (e->valid_data && apus_dp_predicate_eval(s->query, slot->payload,
 								     slot->bytes) == APUS_DP_PASS);
@@ -54,12 +54,13 @@ static const struct apus_dp_select *select_of(const struct apus_dp_reader *r,
 						    .sample_states = select->sample_states,
 						    .view_states = select->view_states,
 						    .instance = select->instance,
-						    .next_instance = select->next_instance};
-		s->related = select->related_writer ? select : NULL;
+						    .next_instance = select->next_instance,
+						    .related_writer = select->related_writer,
+						    .related_seq = select->related_seq};
 	}
 	if (r->config.subscriber)
 		s->select.stamp_max = r->config.subscriber->frozen;
-	if (s->related || query) {
+	if (s->select.related_writer || query) {
 		s->select.match = matches;
 		s->select.match_context = s;
 		s->select.bookmark = query ? &query->bookmark : NULL;

@@ -5,6 +5,7 @@ foreach name : [
   'history_model',
   'history_order',
   'instance',
+  'related_index',
   'status_model',
   'sweep',
 ]
