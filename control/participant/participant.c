@@ -580,7 +580,7 @@ static void control_round(struct apus_participant *p)
 	apus_dp_worker_take_turn(p->control);
 	now = p->builtin->round_began = apus_mono_now();
 	/* A new match of a best-effort reader is published at once. Its writer has been acknowledged,
-	 * and may write or even end before the next poll; see builtin/introduction.h. */
+	 * and may write or even end before the next poll; see net/introduction.h. */
 	match = apus_ctl_graph_best_effort_match(p->graph);
 	do {
 		work = apus_ctl_channel_receive(p, now);

@@ -10,7 +10,7 @@
 #ifndef APUS_CONTROL_POLICY_PATH_SIZE_H
 #define APUS_CONTROL_POLICY_PATH_SIZE_H
 
-#include "dataplane/io/transport.h"
+#include "dataplane/snapshot/snapshot.h"
 
 /** As `probe_bytes`: a small ECN-capable probe. */
 #define APUS_CTL_ECN_PROBE 4

@@ -1011,3 +1011,13 @@ void apus_ctl_domain_close_builtin(struct apus_participant *p)
 	while (p->builtin->block_count > 0)
 		apus_shm_segment_destroy(&p->builtin->blocks[--p->builtin->block_count]);
 }
+
+apus_seq apus_ctl_record_seq(const struct apus_dp_cache *records, const struct apus_guid *endpoint)
+{
+	const uint32_t idx =
+		apus_dp_cache_find_instance(records, endpoint->bytes, sizeof(endpoint->bytes));
+
+	if (idx == APUS_DP_NO_KEY || records->instances[idx].count == 0)
+		return 0;
+	return records->entries[records->instances[idx].newest].seq;
+}

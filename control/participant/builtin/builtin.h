@@ -158,4 +158,7 @@ struct apus_mono apus_ctl_domain_types_turn(struct apus_participant *p, struct a
 bool apus_ctl_domain_includes(struct apus_participant *p,
 			      const struct apus_wire_participant_record *record);
 
+/** The sequence number of an endpoint's record in the history of an SEDP writer; 0 if there is none. */
+apus_seq apus_ctl_record_seq(const struct apus_dp_cache *records, const struct apus_guid *endpoint);
+
 #endif

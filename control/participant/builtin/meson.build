@@ -2,7 +2,6 @@
 control_sources += files(
   'alive.c',
   'builtin.c',
-  'introduction.c',
   'lookup.c',
   'question.c',
   'recheck.c',

@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "control/filter/keys.h"
-#include "control/participant/builtin/introduction.h"
 #include "control/participant/builtin/recheck.h"
 #include "control/participant/builtin/security.h"
 #include "control/participant/shm/shm.h"

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/durability/durability.h"
-#include "control/participant/builtin/introduction.h"
+#include "control/participant/net/introduction.h"
 #include "control/participant/builtin/security.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/endpoint.h"

@@ -3,6 +3,7 @@ control_sources += files(
   'backlog.c',
   'bundle.c',
   'host_groups.c',
+  'introduction.c',
   'membership.c',
   'mtu.c',
   'nat.c',

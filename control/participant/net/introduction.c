@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Waiting until best-effort readers know a writer; see introduction.h. */
-#include "control/participant/builtin/introduction.h"
+#include "control/participant/net/introduction.h"
 
 #include "control/participant/builtin/security.h"
 #include "control/participant/builtin/builtin.h"
@@ -11,16 +11,6 @@
 #include <apus/progress.h>
 
 #define WAIT_MAX_NS (500 * APUS_NS_PER_MS)
-
-apus_seq apus_ctl_record_seq(const struct apus_dp_cache *records, const struct apus_guid *endpoint)
-{
-	const uint32_t idx =
-		apus_dp_cache_find_instance(records, endpoint->bytes, sizeof(endpoint->bytes));
-
-	if (idx == APUS_DP_NO_KEY || records->instances[idx].count == 0)
-		return 0;
-	return records->entries[records->instances[idx].newest].seq;
-}
 
 /* Needs the participant's lock. A client of a Discovery Server has no SEDP match to wait for. */
 static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoint *writer,

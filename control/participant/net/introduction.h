@@ -7,21 +7,17 @@
  * A writer that waits for readers therefore waits for this acknowledgement, too. So does a writer that
  * is deleted, because a reader counts no losses of a writer that it has never matched.
  *
- * It also waits for the first probes of the reader's path (net/mtu.c). Until then its packets are not
+ * It also waits for the first probes of the reader's path (mtu.c). Until then its packets are not
  * ECN-capable, so a queue may drop a burst of them.
  */
-#ifndef APUS_CONTROL_PARTICIPANT_BUILTIN_INTRODUCTION_H
-#define APUS_CONTROL_PARTICIPANT_BUILTIN_INTRODUCTION_H
+#ifndef APUS_CONTROL_PARTICIPANT_NET_INTRODUCTION_H
+#define APUS_CONTROL_PARTICIPANT_NET_INTRODUCTION_H
 
 #include "base/clock.h"
-#include "dataplane/whc/cache.h"
 
 struct apus_writer;
 
 /** Waits until the deadline, or for half a second at most. The caller holds no lock. */
 void apus_ctl_introduction_await(struct apus_writer *w, struct apus_mono deadline);
-
-/** The sequence number of an endpoint's record in the history of an SEDP writer; 0 if there is none. */
-apus_seq apus_ctl_record_seq(const struct apus_dp_cache *records, const struct apus_guid *endpoint);
 
 #endif
