@@ -14,6 +14,7 @@
 
 #include <apus/log.h>
 #include <apus/observe.h>
+#include <apus/progress.h>
 #include <apus/stream.h>
 
 #include "tools/apus/commands.h"
@@ -356,7 +357,10 @@ static int write_endings(struct publisher *p)
 
 static int wait_matched(struct publisher *p, uint32_t count)
 {
-	return apus_writer_wait_matched(p->writer, count, SLICE_NS);
+	const int rc = apus_writer_wait_matched(p->writer, count, SLICE_NS);
+
+	/* The end of a slice must not cut the wait for best-effort readers short. It is bounded by itself. */
+	return rc == 0 ? apus_writer_wait_discovered(p->writer, NS_PER_SEC) : rc;
 }
 
 static int wait_acked(struct publisher *p, uint32_t count)
