@@ -514,8 +514,12 @@ static bool leave_to_writer(const struct apus_dp_reader_state *feed,
 		return is_live_at_store;
 	if (seq <= apus_seq_max(original->durable.source.offered.seq, original->durable.shed))
 		return false;
-	if (!is_live_at_store && a->has_data && a->filter_word != APUS_DP_FILTER_REJECTED)
-		original->durable.awaited = apus_seq_max(original->durable.awaited, seq);
+	if (!is_live_at_store && a->has_data && a->filter_word != APUS_DP_FILTER_REJECTED) {
+		struct apus_range *awaited = &original->durable.awaited;
+
+		awaited->first = awaited->first ? apus_seq_min(awaited->first, seq) : seq;
+		awaited->last = apus_seq_max(awaited->last, seq);
+	}
 	return true;
 }
 
@@ -526,7 +530,7 @@ void apus_dp_catchup_dropped(struct apus_dp_reader_state *s, const struct apus_d
 	const struct apus_guid origin = apus_dp_identity_of(&s->guid, a->seq, a->marks).guid;
 
 	/* A store has sent later changes since the reader left this one to its writer. */
-	if (a->seq <= s->durable.awaited && a->has_data &&
+	if (a->seq <= s->durable.awaited.last && a->has_data &&
 	    a->filter_word != APUS_DP_FILTER_REJECTED && !apus_dp_catchup_is_removed(s, a) &&
 	    apus_dp_catchup_is_new(s, a))
 		report_overtaken(r, origin, 1);
@@ -546,10 +550,11 @@ static void report_awaited(struct apus_dp_reader_state *s)
 	struct apus_dp_reader *r = s->reader;
 	struct apus_dp_resume_writer *w =
 		apus_dp_resume_find_or_add(r->durable.catchup.seen, &s->guid);
-	const apus_seq last = s->durable.awaited;
-	const apus_seq first = apus_dp_reader_is_selective(r)
-				       ? last
-				       : apus_seq_max(apus_dp_top_of(w), w->removed) + 1;
+	const apus_seq last = s->durable.awaited.last;
+	/* A store may have sent later changes meanwhile. */
+	const apus_seq before = apus_seq_min(apus_dp_top_of(w), s->durable.awaited.first - 1);
+	const apus_seq first =
+		apus_dp_reader_is_selective(r) ? last : apus_seq_max(before, w->removed) + 1;
 
 	if (first > last)
 		return;
@@ -559,7 +564,7 @@ static void report_awaited(struct apus_dp_reader_state *s)
 
 void apus_dp_catchup_unmatch(struct apus_dp_reader_state *s)
 {
-	if (s->durable.awaited && !s->reader->durable.catchup.is_ending)
+	if (s->durable.awaited.last && !s->reader->durable.catchup.is_ending)
 		report_awaited(s);
 	if (s->durable.is_unfinished)
 		apus_dp_reader_count_lost(s->reader, break_feed(s));

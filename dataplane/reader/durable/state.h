@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/guid.h"
+#include "base/shared/ranges.h"
 
 /** A waiting reader checks far more often. After a pause this long, its process has been stopped. */
 #define APUS_DP_STOPPED_NS (1500 * APUS_NS_PER_MS)
@@ -71,7 +72,8 @@ struct apus_dp_durable_match {
 	bool is_spare;      /* another store has served the reader beside this feed */
 	apus_seq shed;      /* the highest number that this writer has left to its stores */
 	apus_seq known;     /* the highest number that the reader had of it before this match */
-	apus_seq awaited;   /* the highest whose stored copy the reader has left to this writer */
+	struct apus_range
+		awaited; /* spans the stored copies that the reader has left to this writer */
 	struct apus_sample_identity operand; /* of a feed's next note */
 	struct apus_dp_horizon horizon;
 	struct apus_dp_backlog backlog;
