@@ -65,7 +65,8 @@ APUS_API int apus_writer_new(struct apus_participant *participant,
 			     struct apus_writer **writer_out);
 
 /** Waits until at least `count` readers are matched. Within the timeout, it then gives new best-effort
- *  readers up to 500 ms to discover this writer. Returns 0, APUS_ETIMEDOUT or APUS_EDEADLK. */
+ *  readers up to 500 ms to discover this writer, and to answer the probes of their path.
+ *  Returns 0, APUS_ETIMEDOUT or APUS_EDEADLK. */
 APUS_API int apus_writer_wait_matched(struct apus_writer *writer, uint32_t count,
 				      int64_t timeout_ns);
 
