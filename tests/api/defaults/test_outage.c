@@ -212,6 +212,8 @@ static void another_partition_is_no_outage(void **shm)
 				*receiver = join_with(*shm, "60s");
 	struct apus_qos qos = qos_of(RELIABLE);
 	struct apus_writer *w = make_writer(sender, topic_name(0), &order_type, qos);
+	struct apus_writer *fence =
+		make_writer(sender, topic_name(HISTORY), &order_type, qos_of(HISTORY));
 
 	start_readers(receiver);
 	qos.partitions = (const char *[]){"elsewhere"};
@@ -220,8 +222,10 @@ static void another_partition_is_no_outage(void **shm)
 		assert_int_equal(apus_reader_set_qos(readers[RELIABLE], &qos, NULL), 0);
 		AWAIT(apus_writer_matched(w) == (n != 1));
 		put(w, n);
-		if (n != 1)
-			AWAIT(take_all(RELIABLE) == n + 1);
+		/* A HEARTBEAT of the first match must not be under way when the second begins. */
+		if (n == 1)
+			put(fence, n);
+		AWAIT(take_all(n == 1 ? HISTORY : RELIABLE) == n + 1);
 	}
 	assert_int_equal(received[RELIABLE], 2);
 	assert_int_equal(lost(RELIABLE), 0);
