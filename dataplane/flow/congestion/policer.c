@@ -128,7 +128,7 @@ void apus_dp_policer_lift(struct apus_dp_policer *p)
 
 /* One round of heavy loss may be an outage, and its rate includes the burst that a policer allows.
  * A few lost packets are chance. A path that delivers next to nothing has another fault, such as a
- * small MTU. */
+ * small MTU, or a reader that stalls while its buffer is full. */
 void apus_dp_policer_test(struct apus_dp_congestion *c, double loss, bool is_standard,
 			  struct apus_mono now)
 {
@@ -136,7 +136,8 @@ void apus_dp_policer_test(struct apus_dp_congestion *c, double loss, bool is_sta
 	const double bytes = (double)c->round.bytes,
 		     seconds = seconds_of(now.ns - c->round.began.ns);
 	const double excess = excess_bytes(c, loss, seconds, is_standard);
-	const int64_t rate = is_standard ? MAX(c->rate, STANDARD_CAP_MIN) : c->rate;
+	const int64_t rate =
+		is_standard && c->rate >= CAP_MIN ? MAX(c->rate, STANDARD_CAP_MIN) : c->rate;
 	const bool is_steady = llabs(rate - p->lossy_rate) < rate / 3;
 
 	p->excess_bytes = MIN(MAX(p->excess_bytes + excess, 0), CHANCE_BYTES);
