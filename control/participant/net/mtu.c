@@ -4,8 +4,8 @@
  * (policy/path_size.h, dataplane/core/path_mtu.h).
  *
  * A round of probes follows the first match, and each period in which long or ECN-capable datagrams were due for the host.
- * It tests the size, and then ECN. A small, plain probe follows each one that gets no answer, which tells a
- * narrow path from a dead one.
+ * It tests the size, and then ECN. While ECN-capable datagrams flow, rounds for ECN alone lie between those.
+ * A small, plain probe follows each one that gets no answer, which tells a narrow path from a dead one.
  * Discovery itself uses the base size, so it needs no probes.
  */
 #include "control/participant/builtin/builtin.h"
@@ -25,6 +25,8 @@
 #define FRAGMENT_MAX_BYTES 64000
 
 #define PERIOD_NS (2 * APUS_NS_PER_SEC)
+/* A path that begins to drop ECN loses every best-effort sample, and its probe is small. */
+#define ECN_PERIOD_NS (PERIOD_NS / 10)
 /* An echo may take this much beyond two round trips. ACKNACKs are first polled for after it. */
 #define ECHO_NS (10 * APUS_NS_PER_MS)
 /* Other vendors may delay an ACKNACK. */
@@ -236,13 +238,12 @@ static void schedule(const struct apus_participant *p, struct apus_ctl_address *
 }
 
 static void end_round(const struct apus_participant *p, struct apus_ctl_address *a,
-		      int skipped_periods, struct apus_mono now)
+		      struct apus_mono next)
 {
 	a->size.probe_bytes = 0;
 	a->is_probe_small = false;
 	a->probes[APUS_CTL_PROBE_SIZE] = (struct apus_ctl_probe){0};
-	schedule(p, a,
-		 apus_mono_add(apus_ctl_next_period(now, PERIOD_NS), skipped_periods * PERIOD_NS));
+	schedule(p, a, next);
 }
 
 /* One participant answers for its host. The others get their turn only if it falls silent. */
@@ -258,7 +259,7 @@ static void share(const struct apus_participant *p, const struct apus_ctl_addres
 		other->size.bytes = a->size.bytes;
 		other->size.ecn = a->size.ecn;
 		memcpy(other->demands, a->demands, sizeof(a->demands));
-		end_round(p, other, 1, now);
+		end_round(p, other, apus_mono_add(apus_ctl_next_period(now, PERIOD_NS), PERIOD_NS));
 	}
 }
 
@@ -321,6 +322,7 @@ static void note_answer(const struct apus_participant *p, const struct apus_ctl_
 {
 	struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_SIZE];
 	const struct apus_ctl_path_size old = a->size;
+	const bool was_ecn = old.probe_bytes == APUS_CTL_ECN_PROBE;
 
 	a->round_trip_ns = MIN(now.ns - probe->sent.ns, APUS_NS_PER_SEC);
 	a->is_probe_small = false;
@@ -328,14 +330,13 @@ static void note_answer(const struct apus_participant *p, const struct apus_ctl_
 	*probe = (struct apus_ctl_probe){0};
 	apus_ctl_path_size_note(&a->size, has_passed);
 	p->net->mtu->has_news |= a->size.bytes != old.bytes || a->size.ecn != old.ecn;
-	if (!a->size.probe_bytes && old.probe_bytes != APUS_CTL_ECN_PROBE &&
-	    take_demand(p, peer, a, APUS_DP_DEMAND_ECN))
+	if (!a->size.probe_bytes && !was_ecn && take_demand(p, peer, a, APUS_DP_DEMAND_ECN))
 		apus_ctl_path_size_begin_ecn(&a->size);
 	share(p, a, now);
 	if (a->size.probe_bytes)
 		schedule(p, a, now);
 	else
-		end_round(p, a, 0, now);
+		end_round(p, a, apus_ctl_next_period(now, was_ecn ? ECN_PERIOD_NS : PERIOD_NS));
 }
 
 void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token)
@@ -382,12 +383,14 @@ static bool poll_acknack(const struct apus_participant *p, const struct apus_ctl
 
 /* Returns false if there is nothing to test. */
 static bool begin_round(const struct apus_participant *p, const struct apus_ctl_participant *peer,
-			struct apus_ctl_address *a)
+			struct apus_ctl_address *a, struct apus_mono now)
 {
-	if (take_demand(p, peer, a, APUS_DP_DEMAND_SIZE))
+	if (!apus_mono_before(now, a->size_due) && take_demand(p, peer, a, APUS_DP_DEMAND_SIZE)) {
 		apus_ctl_path_size_begin(&a->size);
-	else if (take_demand(p, peer, a, APUS_DP_DEMAND_ECN))
+		a->size_due = apus_ctl_next_period(now, PERIOD_NS);
+	} else if (take_demand(p, peer, a, APUS_DP_DEMAND_ECN)) {
 		apus_ctl_path_size_begin_ecn(&a->size);
+	}
 	return a->size.probe_bytes;
 }
 
@@ -399,14 +402,14 @@ void apus_ctl_mtu_probe(void *user, struct apus_ctl_participant *peer, struct ap
 	const bool echoes = apus_ctl_participant_is_current(peer);
 	int64_t wait_ns;
 
-	if (!is_in_use(peer, a) || (!a->size.probe_bytes && !begin_round(p, peer, a))) {
-		end_round(p, a, 0, now);
+	if (!is_in_use(peer, a) || (!a->size.probe_bytes && !begin_round(p, peer, a, now))) {
+		end_round(p, a, apus_ctl_next_period(now, PERIOD_NS));
 		return;
 	}
 	if (probe->sent.ns && !echoes && poll_acknack(p, peer, a, now))
 		return;
 	if (probe->count == ATTEMPTS_MAX) {
-		end_round(p, a, 0, now);
+		end_round(p, a, apus_ctl_next_period(now, PERIOD_NS));
 		return;
 	}
 	wait_ns = ECHO_NS << probe->count++;
