@@ -168,7 +168,8 @@ class Type:
                            "formats": [object if m.is_pointer else m.type.dtype for m in self.members]}
             if self.is_flat:
                 layout.update(offsets=[m.offset for m in self.members], itemsize=self.size)
-            return np.dtype(layout, align=True)
+            # NumPy gives an aligned struct without fields an alignment of 0, and then divides by it.
+            return np.dtype(layout, align=bool(self.members))
         if not self.is_flat:
             return np.dtype(object)
         # NumPy cuts a long string in silence. A field with room for the NUL lets a write notice that.

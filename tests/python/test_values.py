@@ -202,6 +202,15 @@ def test_times_travel_in_both_directions(desk):
             writer.write(vars(wanted) | {"at": wrong})
 
 
+def test_a_struct_without_members_travels_in_arrays(desk):
+    writer, reader = connect((desk, desk), make_dataclass("Nothing", []))
+    writer.write_array(np.zeros(3, writer.dtype))
+    taken = reader.take_array().data
+    assert len(taken) == 3
+    writer.write_array(taken[::2])
+    assert len(reader.take()) == 2
+
+
 def test_arrow_tables_travel_in_both_directions(desk):
     arrow = pytest.importorskip("pyarrow")
     writer, reader = connect((desk, desk), Scan)
