@@ -19,7 +19,7 @@ extern "C" {
 /** Identifies a sample in the whole domain. */
 struct apus_sample_identity {
 	struct apus_guid guid;
-	int64_t seq; /**< from 1, or APUS_SEQ_UNKNOWN; 0: there is no identity */
+	int64_t seq; /**< 1 to INT64_MAX - 256, or APUS_SEQ_UNKNOWN; 0: there is no identity */
 };
 
 /** How to write one change. All zero: as apus_write(). */
