@@ -237,6 +237,13 @@ static void schedule(const struct apus_participant *p, struct apus_ctl_address *
 	apus_ctl_discovery_schedule(p->discovery, &a->probes[APUS_CTL_PROBE_SIZE], due);
 }
 
+/* The short period outlasts the gaps of a slow stream. */
+static struct apus_mono next_round(const struct apus_ctl_address *a, struct apus_mono now)
+{
+	return apus_ctl_next_period(now, now.ns - a->ecn_tested.ns < PERIOD_NS ? ECN_PERIOD_NS
+									       : PERIOD_NS);
+}
+
 static void end_round(const struct apus_participant *p, struct apus_ctl_address *a,
 		      struct apus_mono next)
 {
@@ -327,6 +334,8 @@ static void note_answer(const struct apus_participant *p, const struct apus_ctl_
 	a->round_trip_ns = MIN(now.ns - probe->sent.ns, APUS_NS_PER_SEC);
 	a->is_probe_small = false;
 	a->size_answers = 0;
+	if (was_ecn)
+		a->ecn_tested = now;
 	*probe = (struct apus_ctl_probe){0};
 	apus_ctl_path_size_note(&a->size, has_passed);
 	p->net->mtu->has_news |= a->size.bytes != old.bytes || a->size.ecn != old.ecn;
@@ -336,7 +345,7 @@ static void note_answer(const struct apus_participant *p, const struct apus_ctl_
 	if (a->size.probe_bytes)
 		schedule(p, a, now);
 	else
-		end_round(p, a, apus_ctl_next_period(now, was_ecn ? ECN_PERIOD_NS : PERIOD_NS));
+		end_round(p, a, next_round(a, now));
 }
 
 void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token)
@@ -403,13 +412,13 @@ void apus_ctl_mtu_probe(void *user, struct apus_ctl_participant *peer, struct ap
 	int64_t wait_ns;
 
 	if (!is_in_use(peer, a) || (!a->size.probe_bytes && !begin_round(p, peer, a, now))) {
-		end_round(p, a, apus_ctl_next_period(now, PERIOD_NS));
+		end_round(p, a, next_round(a, now));
 		return;
 	}
 	if (probe->sent.ns && !echoes && poll_acknack(p, peer, a, now))
 		return;
 	if (probe->count == ATTEMPTS_MAX) {
-		end_round(p, a, apus_ctl_next_period(now, PERIOD_NS));
+		end_round(p, a, next_round(a, now));
 		return;
 	}
 	wait_ns = ECHO_NS << probe->count++;
