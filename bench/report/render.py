@@ -196,7 +196,8 @@ def summary_table(rows: list[Result]) -> str:
 
     def line(transport: str, feed: str, columns: Sequence[Column]) -> list[str]:
         topic, is_port = f"{transport}, {feed}", transport in desk.PORTS
-        parts = placed([row for row in rows if row["topic"] == topic]).values()
+        parts = [part for part in placed([row for row in rows if row["topic"] == topic]).values()
+                 if part.median(topic, desk.APUS, columns[0].key)]
         return [", ".join(filter(None, [ROUTE_NAMES.get(transport, transport),
                                         " / ".join(part.placement for part in parts)])),
                 *(label and (" / ".join(figure(part, topic, label, columns) for part in parts) or NO_RUNS)

@@ -95,6 +95,12 @@ class Tables(unittest.TestCase):
         self.assertNotIn("never far", rendered("desk", "desk", row))
         self.assertIn("| shared memory, far | 400 ns (900 ns) |", rendered("desk.summary", "desk", row))
 
+    def test_the_summary_leaves_out_a_placement_that_only_a_reference_met(self):
+        rows = (made_up(self.FEED, "Apus", near=self.delays(150)),
+                made_up(self.FEED, desk.HAND, near=self.delays(100), far=self.delays(300)))
+        self.assertIn("| shared memory, near | 150 ns (900 ns) | 100 ns (900 ns) |",
+                      rendered("desk.summary", "desk", *rows))
+
     def test_ports_lead_and_stay_apart(self):
         rows = (made_up(self.FEED, "Apus", near=self.delays(150)),
                 made_up(f"memif, {desk.LEADING}", "bare frames", near=self.delays(200)),
