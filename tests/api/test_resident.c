@@ -7,6 +7,7 @@
 #include "base/fresh.h"
 #include "tests/api/support/tick_type.h"
 
+#include <link.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 
@@ -59,6 +60,24 @@ static void await_key(uint32_t key)
 
 	for (sample[0] = key; !apus_reader_lookup_instance(reader, sample); route_poll(&pair))
 		assert_true(route_now() < end);
+}
+
+/* How many faults the first calls cause depends on where the code lies, so it is mapped beforehand. */
+static int map_code(struct dl_phdr_info *object, size_t, void *)
+{
+	const size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+
+	for (int i = 0; i < object->dlpi_phnum; i++) {
+		const auto part = &object->dlpi_phdr[i];
+		const uintptr_t first = object->dlpi_addr + part->p_vaddr;
+
+		if (part->p_type != PT_LOAD || !(part->p_flags & PF_X))
+			continue;
+		for (uintptr_t at = first & -page_bytes; at < first + part->p_filesz;
+		     at += page_bytes)
+			(void)*(const volatile char *)at;
+	}
+	return 0;
 }
 
 static long faults(void)
@@ -172,5 +191,6 @@ int main(void)
 		cmocka_unit_test(an_instance_takes_320_bytes_at_most),
 	};
 
+	dl_iterate_phdr(map_code, nullptr);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
