@@ -21,6 +21,7 @@
 #define SAMPLES    10000
 #define DOMAIN     178
 #define BURST      8
+#define PAUSE_US   5000
 #define TOPICS_MAX 101
 #define LONG_NS    (1000 * NS_PER_SEC)
 
@@ -180,7 +181,8 @@ static uint32_t take_feed(uint32_t topics)
 	return (uint32_t)taken;
 }
 
-static void play_feed(uint32_t topics, uint32_t count)
+/* Over UDP, timers ask for reports. A pause lets them fire after each burst, however fast the machine is. */
+static void play_feed(uint32_t topics, uint32_t count, bool is_udp)
 {
 	static struct market_quote quote;
 	struct bench_Named value = {0};
@@ -197,6 +199,8 @@ static void play_feed(uint32_t topics, uint32_t count)
 			apus_worker_poll(sender, 0);
 			taken += take_feed(topics);
 		} while (taken < sent);
+		if (is_udp)
+			usleep(PAUSE_US);
 	}
 }
 
@@ -207,7 +211,7 @@ static void exchange(const struct workload *w, uint32_t count)
 	struct apus_sample sample;
 
 	if (w->features & FEED) {
-		play_feed(w->more_topics + 1, count);
+		play_feed(w->more_topics + 1, count, w->features & UDP);
 		return;
 	}
 	if (w->features & TYPED) {
