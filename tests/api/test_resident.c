@@ -68,7 +68,7 @@ static int map_code(struct dl_phdr_info *object, size_t, void *)
 	const size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
 
 	for (int i = 0; i < object->dlpi_phnum; i++) {
-		const auto part = &object->dlpi_phdr[i];
+		const ElfW(Phdr) *part = &object->dlpi_phdr[i];
 		const uintptr_t first = object->dlpi_addr + part->p_vaddr;
 
 		if (part->p_type != PT_LOAD || !(part->p_flags & PF_X))
