@@ -22,12 +22,8 @@
  *  fold away; a rare step that is kept out, so that its frame and registers are not paid for. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define APUS_ALWAYS_INLINE inline /* Instrumenting each copy would take minutes. */
-#define APUS_FLATTEN
 #else
 #define APUS_ALWAYS_INLINE inline __attribute__((always_inline))
-/* For a function so large that the compiler would stop inlining even its smallest callees. With link-time
- * optimisation this reaches into other files, so each rare step that it calls needs APUS_NOINLINE. */
-#define APUS_FLATTEN       __attribute__((flatten))
 #endif
 #define APUS_NOINLINE __attribute__((noinline))
 /** A step so rare that the branches to it are kept out of that path's cache lines, too. */

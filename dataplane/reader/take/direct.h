@@ -456,8 +456,8 @@ static APUS_ALWAYS_INLINE uint32_t steps_of(const struct apus_dp_shm_in *end)
 
 /* Hands the next records of a log to a take. `until` is the position behind those that were there when the take
  * began. Returns false, with nothing changed, if they need the history. */
-static APUS_NOINLINE APUS_FLATTEN bool take_run(struct apus_dp_shm_in *end, uint64_t until,
-						struct apus_dp_take *take, struct apus_mono now)
+static APUS_NOINLINE bool take_run(struct apus_dp_shm_in *end, uint64_t until,
+				   struct apus_dp_take *take, struct apus_mono now)
 {
 	const uint32_t steps = steps_of(end);
 

@@ -162,8 +162,7 @@ static APUS_NOINLINE struct apus_mono fetch(struct apus_dp_reader *r, struct apu
 }
 
 /* Most takes of a feed find one record in all. */
-APUS_FLATTEN struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_reader *r,
-							struct apus_dp_take *take)
+struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_reader *r, struct apus_dp_take *take)
 {
 	struct apus_dp_shm_in *end = r->logs.next;
 	struct apus_mono now;
