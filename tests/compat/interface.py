@@ -11,7 +11,7 @@ import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
 # The baseline: the release that the tests compare with.
-VERSION = "0.7"
+VERSION = "0.8"
 RELEASE = Path(__file__).resolve().with_name("v" + VERSION)
 FLEET_IDL = RELEASE.with_name("fleet.idl")
 REMOVED = {line for line in RELEASE.with_name("removed.txt").read_text().splitlines() if not line.startswith("#")}

@@ -14,7 +14,7 @@ import cases_large
 from lib.runner import Skip, case, equal, expect
 from lib.world import Paths, World
 
-RELEASE = "0.7"
+RELEASE = "0.8"
 RELIABLE = "reliability=reliable"
 LATCHED = RELIABLE + ",durability=transient_local"
 SHAPES = [{"color": color, "x": x, "y": 0, "shapesize": 30} for x in range(1, 4) for color in ("RED", "BLUE")]

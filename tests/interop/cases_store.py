@@ -96,7 +96,7 @@ def repair(writer, lag_s):
         write(9, 1)
         desk.awaits(9, 1)
         desk.correct(1, 2)
-        time.sleep(1.1)  # Until then, the samples of release 0.7 may be its history.
+        time.sleep(1.1)  # Until then, the store may take the writer's samples for its history.
         write(1, 3)
         desk.awaits(1, 3)
         late_value(desk, write)
@@ -114,8 +114,9 @@ def history(writer):
         late_value(desk, writer(desk, 0))
 
 
-for name, function in (("cyclone", cyclone), ("apus", apus), (cases_release.RELEASE, release)):
+for name, function in (("cyclone", cyclone), ("apus", apus)):
     for clock, lag in (("right-clock", 0), ("slow-clock", 3600)):
         case(f"store/repair/{name}/{clock}", extended=True)(functools.partial(repair, function, lag))
 # Cyclone DDS 0.10.2 keeps no history for a PERSISTENT writer.
-case(f"store/history/{cases_release.RELEASE}", extended=True)(functools.partial(history, release))
+case("store/history/apus", extended=True)(functools.partial(history, apus))
+case(f"release/live/from-{cases_release.RELEASE}/store", extended=True)(functools.partial(repair, release, 3600))
