@@ -116,9 +116,6 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	TEXT("send.dscp", "34=34,46=46", "off | priority=dscp,…", APUS_CTL_KIND_TEXT, send_dscp,
 	     "The DSCP of a writer's packets, from the highest rule that its "
 	     "TRANSPORT_PRIORITY reaches. Readers mark their acknowledgements by their own setting."),
-	SWITCH("send.ecn", "on", send_ecn,
-	       "Make packets for best-effort readers ECN-capable, so that fq_codel does not drop them "
-	       "on a slow link. Only paths that pass a probe get such packets."),
 	TEXT("send.interfaces", "auto", "auto | one or two names", APUS_CTL_KIND_TEXT,
 	     send_interfaces,
 	     "The interface for multicast samples and its standby, or the interfaces of the two "

@@ -50,10 +50,7 @@ struct apus_ctl_address {
 	uint8_t win_count;   /**< times that traffic has moved here for its speed */
 	float latest_ms;     /**< the round trip of its latest probe */
 	struct apus_ctl_path_size size; /**< zero until a writer sends there */
-	struct apus_mono watched;       /**< when that began; 0: the path needs no probes */
-	struct apus_mono size_due;      /**< no earlier round tests the size again */
-	struct apus_mono ecn_tested;    /**< the latest result of a probe of ECN */
-	uint32_t demands[2];            /**< by enum apus_dp_demand, as of their last test */
+	uint32_t large_count;           /**< long datagrams to this host, as of the last round */
 	uint32_t heartbeat_count; /**< of the built-in writer that has sent a probe of the size, */
 	uint8_t writer_idx;       /**< which is this one */
 	uint8_t size_answers;     /**< ACKNACKs to probes of one size */

@@ -147,8 +147,6 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.fixed_window_bytes = is_control || p->config.send_window_bytes == APUS_CTL_AUTO
 					      ? 0
 					      : (uint32_t)p->config.send_window_bytes,
-		.uses_ecn = !is_control && p->config.send_ecn &&
-			    p->config.transport != APUS_CTL_TRANSPORT_DPDK,
 		.has_fixed_groups = p->config.multicast_is_fixed,
 		.nack_suppression_ns = p->config.nack_suppression_ns,
 		.segment_flags =

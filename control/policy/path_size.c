@@ -5,7 +5,7 @@
 #define STEP_BYTES 4
 /* Losses in a row after which the size in use has failed. Random loss must rarely cause that. */
 #define LOSSES_IN_USE 5
-/* The same for a larger size, and for ECN. The next round corrects a mistake. */
+/* The same for a larger size. The next round corrects a mistake. */
 #define LOSSES_ABOVE 2
 
 void apus_ctl_path_size_begin(struct apus_ctl_path_size *s)
@@ -15,28 +15,10 @@ void apus_ctl_path_size_begin(struct apus_ctl_path_size *s)
 	s->losses = 0;
 }
 
-void apus_ctl_path_size_begin_ecn(struct apus_ctl_path_size *s)
-{
-	s->probe_bytes = APUS_CTL_ECN_PROBE;
-	s->losses = 0;
-}
-
-bool apus_ctl_path_size_confirms(const struct apus_ctl_path_size *s)
-{
-	return s->probe_bytes == APUS_CTL_ECN_PROBE ? s->ecn == APUS_DP_ECN_PASSES
-						    : s->probe_bytes == s->bytes;
-}
-
 void apus_ctl_path_size_note(struct apus_ctl_path_size *s, bool has_arrived)
 {
 	const bool is_in_use = s->probe_bytes == s->bytes;
 
-	if (s->probe_bytes == APUS_CTL_ECN_PROBE) {
-		s->ecn = has_arrived ? APUS_DP_ECN_PASSES : APUS_DP_ECN_DROPPED;
-		if (has_arrived || ++s->losses == LOSSES_ABOVE)
-			s->probe_bytes = 0;
-		return;
-	}
 	if (!has_arrived && ++s->losses < (is_in_use ? LOSSES_IN_USE : LOSSES_ABOVE))
 		return;
 	s->losses = 0;

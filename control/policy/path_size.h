@@ -4,16 +4,11 @@
  *
  * A round confirms the size in use, and then tries a slightly larger one. If either result is a surprise,
  * a binary search follows. Meanwhile the size in use is the largest that is known to pass.
- *
- * The same probes test whether ECN-capable datagrams pass. One answer begins their use, and one loss ends it.
  */
 #ifndef APUS_CONTROL_POLICY_PATH_SIZE_H
 #define APUS_CONTROL_POLICY_PATH_SIZE_H
 
-#include "dataplane/snapshot/snapshot.h"
-
-/** As `probe_bytes`: a small ECN-capable probe. */
-#define APUS_CTL_ECN_PROBE 4
+#include <stdint.h>
 
 /** All sizes are multiples of 4. */
 struct apus_ctl_path_size {
@@ -23,13 +18,9 @@ struct apus_ctl_path_size {
 	uint16_t ceiling_bytes; /* larger sizes have failed in this round */
 	uint16_t probe_bytes;   /* the size to try; 0: the round is over */
 	uint8_t losses;         /* of probes of that size */
-	enum apus_dp_ecn ecn;
 };
 
 void apus_ctl_path_size_begin(struct apus_ctl_path_size *s);
-void apus_ctl_path_size_begin_ecn(struct apus_ctl_path_size *s);
-/** True if the probe only confirms what is in use. */
-bool apus_ctl_path_size_confirms(const struct apus_ctl_path_size *s);
 /** Notes the fate of a probe. Report a loss only if a later, small probe has arrived. */
 void apus_ctl_path_size_note(struct apus_ctl_path_size *s, bool has_arrived);
 

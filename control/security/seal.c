@@ -137,7 +137,6 @@ static void begin_datagram(struct sealer *x, bool is_wrapped)
 	tx->to = x->input->to;
 	tx->interface_idx = x->input->interface_idx;
 	tx->iov_count = 1;
-	tx->is_ecn_capable = x->input->is_ecn_capable;
 	x->start = x->at;
 	x->written = (struct context){0};
 	x->is_wrapped = is_wrapped;
@@ -370,7 +369,6 @@ void wrap_datagrams(struct apus_sec *s, uint32_t lane, const struct apus_dp_tx *
 		wrapped[count++] = (struct apus_dp_tx){.to = tx[i].to,
 						       .interface_idx = tx[i].interface_idx,
 						       .iov_count = 1,
-						       .is_ecn_capable = tx[i].is_ecn_capable,
 						       .iov = {{start, (size_t)(at - start)}}};
 		if (i == n - 1 || at > buffer + LANE_BUFFER_BYTES / 2) {
 			output->send(output->user, wrapped, count);

@@ -86,7 +86,6 @@ struct apus_dp_worker_config {
 	/* Readers of a group that ask for a sample, from which on it goes to the group; 0: never. */
 	uint32_t nack_group_readers;
 	uint32_t fixed_window_bytes; /* send.window_bytes; 0: windows adapt */
-	bool uses_ecn;               /* send.ecn; see flow/ecn.h */
 	bool has_fixed_groups;       /* multicast.fixed */
 	/* What a reader was sent is not sent again on request within this time: the request and the answer to
 	 * the one before have crossed (nackSuppressionDuration). */

@@ -4,7 +4,6 @@ dataplane_sources += files(
   'congestion/estimator.c',
   'congestion/policer.c',
   'congestion/window.c',
-  'ecn.c',
   'flights.c',
   'merge.c',
   'mirror.c',

@@ -70,17 +70,10 @@ struct apus_dp_path *apus_dp_path_to(struct apus_dp_paths *paths, const struct a
 	return path->is_pooled ? pool_of(paths, *addr) : path;
 }
 
-struct apus_dp_path *apus_dp_path_find(struct apus_dp_paths *paths, const struct apus_dp_addr *addr)
-{
-	struct apus_dp_path *path = *find(paths, addr);
-
-	return path && path->is_pooled ? pool_of(paths, *addr) : path;
-}
-
 bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_dp_addr *addr,
 				struct apus_mono now)
 {
-	const struct apus_dp_path *path = apus_dp_path_find(paths, addr);
+	const struct apus_dp_path *path = *find(paths, addr) ? apus_dp_path_to(paths, addr) : NULL;
 
 	/* Heavy loss is the first sign that the better network has failed (scene backup/other-fails).
 	 * A best-effort subflow needs its copies (backup/best-effort) until it skips samples (backup/camera). */

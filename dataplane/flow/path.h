@@ -134,9 +134,6 @@ struct apus_dp_paths {
 
 /** Finds or begins the path to an address. Never fails, and does not allocate. */
 struct apus_dp_path *apus_dp_path_to(struct apus_dp_paths *paths, const struct apus_dp_addr *addr);
-/** The same, but returns NULL for an address that has no path. */
-struct apus_dp_path *apus_dp_path_find(struct apus_dp_paths *paths,
-				       const struct apus_dp_addr *addr);
 /** True if one of two networks may drop copies for this address: its subflows repair their losses, or
  *  skip samples already. */
 bool apus_dp_path_spares_copies(struct apus_dp_paths *paths, const struct apus_dp_addr *addr,

@@ -23,7 +23,6 @@ struct record {
 	struct apus_dp_addr to;
 	int16_t interface_idx;
 	uint16_t length;
-	bool is_ecn_capable;
 	uint8_t bytes[];
 };
 
@@ -228,10 +227,7 @@ static bool keep(struct apus_dp_queue *q, struct destination *d, const struct ap
 	}
 	d->is_overloaded = false;
 	r = record_at(d->tail, d->tail->written);
-	*r = (struct record){.queued = now,
-			     .to = tx->to,
-			     .interface_idx = tx->interface_idx,
-			     .is_ecn_capable = tx->is_ecn_capable};
+	*r = (struct record){.queued = now, .to = tx->to, .interface_idx = tx->interface_idx};
 	for (unsigned i = 0; i < tx->iov_count; i++) {
 		if (tx->iov[i].iov_len)
 			memcpy(r->bytes + r->length, tx->iov[i].iov_base, tx->iov[i].iov_len);
@@ -258,7 +254,6 @@ static int drain(struct apus_dp_queue *q, struct destination *d, struct apus_mon
 			tx[n] = (struct apus_dp_tx){.to = r->to,
 						    .interface_idx = r->interface_idx,
 						    .iov_count = 1,
-						    .is_ecn_capable = r->is_ecn_capable,
 						    .iov = {{r->bytes, r->length}}};
 			offset += record_bytes(r->length);
 		}

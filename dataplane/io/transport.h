@@ -107,9 +107,6 @@ static inline bool apus_dp_addr_is_loopback(const struct apus_dp_addr *addr)
 	return addr->family == AF_INET ? addr->ip[12] == 127 : !memcmp(addr->ip, one, sizeof(one));
 }
 
-/** What probes have shown of ECN-capable datagrams on a path. Among several paths the highest value decides. */
-enum apus_dp_ecn : uint8_t { APUS_DP_ECN_UNTESTED, APUS_DP_ECN_PASSES, APUS_DP_ECN_DROPPED };
-
 static inline struct apus_locator apus_dp_addr_to_locator(const struct apus_dp_addr *addr)
 {
 	struct apus_locator locator = {.kind = addr->family == AF_INET6 ? APUS_LOCATOR_UDPV6
@@ -182,7 +179,6 @@ struct apus_dp_tx {
 	struct apus_dp_addr to;
 	int16_t interface_idx; /* multicast: index in config.interfaces, -1: the first */
 	uint8_t iov_count;     /* 1…APUS_DP_IOV_MAX */
-	bool is_ecn_capable;   /* see flow/ecn.h; only the kernel's sockets heed it */
 	struct iovec iov[APUS_DP_IOV_MAX];
 	/* Read only if there are two or three parts: of the slot in which the second lies, or
 	 * NULL. */

@@ -7,16 +7,13 @@ The streams share one boot. An emulator's times mean nothing, so only losses and
 
 import os
 
-from cases_links import Stream, taken, written
+from cases_links import Stream, written
 from guest import Guest
 from lib.runner import Skip, case, equal, eventually, expect
 
-# To the publisher, each is a host.
-ADDRESSES = [f"10.77.0.{n}" for n in range(2, 6)]
 
-
-def carries(guest, what, mbit, size, count, hz, codel="", hosts=1):
-    """Every sample arrives in order, and the queue drops nothing. Returns counters of the publisher and the queue."""
+def carries(guest, what, mbit, size, count, hz, codel=""):
+    """Every sample arrives in order, and the queue drops nothing. Returns the publisher's counters."""
     def queue():
         return next(one for one in guest.shell("tc -j -s qdisc show dev eth1")[0] if one["kind"] == "fq_codel")
 
@@ -25,19 +22,17 @@ def carries(guest, what, mbit, size, count, hz, codel="", hosts=1):
         tc class add dev eth1 parent 1: classid 1:1 htb rate {mbit}mbit quantum 1514
         tc qdisc add dev eth1 parent 1:1 fq_codel {codel}""")
     stream = Stream(guest, "best_effort", size, count, hz)
-    subs = [stream.start("sub", "b", settings=[f"interfaces={address}"]) for address in ADDRESSES[:hosts]]
-    pub = stream.start("pub", "a", hosts, ["interfaces=eth1"])
+    sub = stream.start("sub", "b", settings=["interfaces=vb"])
+    pub = stream.start("pub", "a", 1, ["interfaces=eth1"])
     counters = written(pub)
-    eventually(lambda: all(taken(sub)[-1:] == [count - 1] for sub in subs), 30)
+    eventually(lambda: sub.poll_events() or sub.events[-1:] == [{"event": "sample", "n": count - 1}], 30)
     drops = queue()["drops"]
     # While the emulator waits for a core, its packets wait too, whatever the sender does.
     if drops and os.getloadavg()[0] > 2 * len(os.sched_getaffinity(0)):
         raise Skip(f"this host is overloaded, and fq_codel has dropped {drops} packets of {what}")
     equal(drops, 0, f"drops of {what}")
-    counters["ecn_mark"] = queue()["ecn_mark"]
-    for sub in subs:
-        stream.expect_all(sub)
-    for process in (pub, *subs):
+    stream.expect_all(sub)
+    for process in (pub, sub):
         process.close_input()
         process.wait(30)
     guest.shell("tc qdisc del dev eth1 root")
@@ -49,17 +44,11 @@ def behind_fq_codel():
     with Guest("virtio", for_dpdk=False) as guest:
         # With a transmit queue for each CPU, QEMU reorders the datagrams of any program that sends from both.
         guest.shell("for cpus in /sys/class/net/eth1/queues/tx-*/xps_cpus; do echo 0 >$cpus; done")
-        for address in ADDRESSES[1:]:
-            guest.shell(f"ip addr add {address}/24 dev vb", "b")
         carries(guest, "a camera", 20, 500000, 6, 2)
-        carries(guest, "a camera without ECN", 20, 500000, 6, 2, codel="noecn")
         carries(guest, "a camera on a slow link", 10, 300000, 4, 2)
-        carries(guest, "a camera for four hosts", 4, 60000, 4, 1, hosts=4)
         carries(guest, "a camera on a very slow link", 1, 20000, 4, 3)
         carries(guest, "a camera on a full link", 10, 100000, 15, 30)
         carries(guest, "a burst", 20, 10000, 100, 0)
-        counters = carries(guest, "a burst of small samples", 2, 800, 250, 0)
-        expect(counters["ecn_mark"] > 0, "the burst has not stood in the queue")
         # This burst fills the history and the socket. The long target leaves only the scheduling of flows.
         counters = carries(guest, "a long burst", 50, 10000, 250, 0, codel="target 10s interval 20s")
         expect(counters["queue.host_sockets"] > 0, "the host has got no socket of its own")

@@ -11,7 +11,6 @@ import cases_discovery  # noqa: F401
 import cases_doctor  # noqa: F401
 import cases_dpdk  # noqa: F401
 import cases_fastdds_3  # noqa: F401
-import cases_ecn  # noqa: F401
 import cases_feeds  # noqa: F401
 import cases_filter  # noqa: F401
 import cases_host  # noqa: F401

@@ -39,7 +39,7 @@ struct link {
 	int64_t delay_ns; /* a packet takes the longer delay of its two links */
 	int64_t jitter_ns, late_ns;
 	int64_t loss, loss_run, reorder, duplicate;
-	int64_t mtu_bytes, icmp, drops_ecn, floods, linger_ns, is_routed, nat;
+	int64_t mtu_bytes, icmp, floods, linger_ns, is_routed, nat;
 };
 
 /** Ends the run for a reason that is no fault of the library. */

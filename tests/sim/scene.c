@@ -79,8 +79,6 @@ static const struct key {
 	{"path_mtu", AT(link.mtu_bytes), LINKS, "65536", 576, 65536, "of a hop to and from it"},
 	{"icmp", AT(link.icmp), LINKS, "0", 0, 1,
 	 "that hop fragments or reports a larger packet; 0: it only drops"},
-	{"drop_ecn", AT(link.drops_ecn), LINKS, "0", 0, 1,
-	 "a firewall drops ECN-capable packets to it"},
 	{"delay", AT(link.delay_ns), LINKS, "5us", 0, 10 * SECOND, "one way, to and from it"},
 	{"jitter", AT(link.jitter_ns), LINKS, "0", 0, SECOND,
 	 "further delay to it at most, in order"},

@@ -314,7 +314,7 @@ void apus_ctl_security_attach(struct apus_participant *p)
 		/* Each receiver's MAC takes 20 bytes, so this leaves room for about 30. */
 		w->out.macs_bytes =
 			p->builtin->security_link->facts.has_receiver_macs
-				? MIN(w->out.pack_bytes, w->out.mtu.sizes.usual.bytes) / 2
+				? MIN(w->out.pack_bytes, w->out.mtu.sizes.usual_bytes) / 2
 				: 0;
 		w->out.queue = &lower->queue;
 		w->config.unseal = unseal;

@@ -4,7 +4,6 @@
 
 #include "control/participant/builtin/security.h"
 #include "control/participant/builtin/builtin.h"
-#include "control/participant/net/net.h"
 #include "base/error.h"
 #include "dataplane/writer/writer.h"
 
@@ -32,8 +31,7 @@ static bool is_unknown(struct apus_participant *p, const struct apus_ctl_endpoin
 		const struct apus_guid peer = apus_guid_make(&prefix, pair->reader->eid);
 
 		is_awaited = !reader->is_local && !apus_ctl_endpoint_is_reliable(reader) &&
-			     (apus_dp_writer_awaits_reader(sedp, &peer, seq, since) ||
-			      apus_ctl_mtu_is_testing(p, reader->participant, since));
+			     apus_dp_writer_awaits_reader(sedp, &peer, seq, since);
 	}
 	apus_dp_worker_end_turn(p->control);
 	return is_awaited;

@@ -6,9 +6,6 @@
  * drops what comes before the writer's SEDP record. Its participant acknowledges that record, though.
  * A writer that waits for readers therefore waits for this acknowledgement, too. So does a writer that
  * is deleted, because a reader counts no losses of a writer that it has never matched.
- *
- * It also waits for the first probes of the reader's path (mtu.c). Until then its packets are not
- * ECN-capable, so a queue may drop a burst of them.
  */
 #ifndef APUS_CONTROL_PARTICIPANT_NET_INTRODUCTION_H
 #define APUS_CONTROL_PARTICIPANT_NET_INTRODUCTION_H

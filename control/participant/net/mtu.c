@@ -3,9 +3,8 @@
  * Chooses the fragment size, and finds the size that the path to each reader carries
  * (policy/path_size.h, dataplane/core/path_mtu.h).
  *
- * A round of probes follows the first match, and each period in which long or ECN-capable datagrams were due for the host.
- * It tests the size, and then ECN. While ECN-capable datagrams flow, rounds for ECN alone lie between those.
- * A small, plain probe follows each one that gets no answer, which tells a narrow path from a dead one.
+ * A round of probes follows the first match, and each period in which long datagrams went to the host.
+ * A small probe follows each large one that gets no answer, which tells a narrow path from a dead one.
  * Discovery itself uses the base size, so it needs no probes.
  */
 #include "control/participant/builtin/builtin.h"
@@ -25,13 +24,11 @@
 #define FRAGMENT_MAX_BYTES 64000
 
 #define PERIOD_NS (2 * APUS_NS_PER_SEC)
-/* A path that begins to drop ECN loses every best-effort sample, and its probe is small. */
-#define ECN_PERIOD_NS (PERIOD_NS / 10)
 /* An echo may take this much beyond two round trips. ACKNACKs are first polled for after it. */
 #define ECHO_NS (10 * APUS_NS_PER_MS)
 /* Other vendors may delay an ACKNACK. */
 #define ACKNACK_NS (150 * APUS_NS_PER_MS)
-/* ACKNACKs that prove more than is in use, because a single one may have another cause. */
+/* ACKNACKs that prove a larger size, because a single one may have another cause. */
 #define ACKNACKS_NEEDED 3
 /* The wait for a small probe doubles. After so many attempts the round is given up. */
 #define ATTEMPTS_MAX 8
@@ -41,7 +38,6 @@ struct apus_ctl_mtu {
 	struct apus_dp_path_sizes sizes; /* what the workers have */
 	uint64_t changes_seen;
 	bool has_news;
-	bool searches; /* for sizes; without pieces, only ECN is tested */
 };
 
 /* ---- sizes -------------------------------------------------------------------------------------- */
@@ -110,17 +106,17 @@ int apus_ctl_mtu_open(struct apus_participant *p)
 	const uint32_t count = piece_count(p), max_bytes = udp_payload(p, smallest_mtu(p));
 	const uint32_t usual_bytes =
 		udp_payload(p, p->config.ipv6 ? USUAL_MTU_IPV6 : USUAL_MTU_IPV4);
-	struct apus_ctl_mtu *m = p->net->mtu = calloc(1, sizeof(*m));
+	struct apus_ctl_mtu *m;
 
+	if (count == 1)
+		return 0;
+	m = p->net->mtu = calloc(1, sizeof(*m));
 	if (!m)
 		return APUS_ENOMEM;
 	m->first = (struct apus_ctl_path_size){.base_bytes = (uint16_t)udp_payload(p, BASE_MTU),
 					       .max_bytes = (uint16_t)max_bytes,
 					       .bytes = (uint16_t)MIN(usual_bytes, max_bytes)};
-	m->searches = count > 1;
-	m->sizes.usual.bytes = m->sizes.group.bytes = m->searches ? m->first.bytes : UINT32_MAX;
-	if (!m->searches)
-		return 0;
+	m->sizes.usual_bytes = m->sizes.group_bytes = m->first.bytes;
 	p->control->out.pack_bytes = m->first.base_bytes;
 	for (uint32_t i = 0; i < p->worker_count; i++) {
 		struct apus_dp_worker *w = p->workers[i];
@@ -154,50 +150,42 @@ static bool is_in_use(const struct apus_ctl_participant *peer, const struct apus
 }
 
 /* A datagram that goes on two networks must fit both. */
-static struct apus_dp_host_size strictest(const struct apus_participant *p,
-					  const struct apus_ctl_participant *peer)
+static uint32_t least_bytes(const struct apus_participant *p,
+			    const struct apus_ctl_participant *peer)
 {
-	struct apus_dp_host_size host = {.bytes = UINT32_MAX};
-	uint32_t count;
+	uint32_t count, bytes = UINT32_MAX;
 	const struct apus_ctl_address *all =
 		apus_ctl_discovery_addresses(p->discovery, peer, &count);
 
-	for (uint32_t i = 0; i < count; i++) {
-		if (!is_in_use(peer, &all[i]))
-			continue;
-		if (p->net->mtu->searches)
-			host.bytes = MIN(host.bytes, all[i].size.bytes);
-		host.ecn = MAX(host.ecn, all[i].size.ecn);
-	}
-	return host;
+	for (uint32_t i = 0; i < count; i++)
+		if (is_in_use(peer, &all[i]))
+			bytes = MIN(bytes, all[i].size.bytes);
+	return bytes;
 }
 
 /* Only counts the hosts if `hosts` is NULL. */
 static struct apus_dp_path_sizes list_sizes(const struct apus_participant *p,
 					    struct apus_dp_host_size *hosts)
 {
-	struct apus_dp_path_sizes s = {.usual = p->net->mtu->sizes.usual, .hosts = hosts};
+	struct apus_dp_path_sizes s = {.usual_bytes = p->net->mtu->first.bytes, .hosts = hosts};
 	struct apus_ctl_address_cursor at = {0};
 	const struct apus_ctl_address *a;
 
 	while ((a = apus_ctl_discovery_next_address(p->discovery, &at))) {
-		struct apus_dp_host_size host;
+		uint32_t bytes;
 
 		if (!is_in_use(at.participant, a))
 			continue;
-		host = strictest(p, at.participant);
-		if (a->is_in_group) {
-			s.group.bytes = s.group.bytes ? MIN(s.group.bytes, host.bytes) : host.bytes;
-			s.group.ecn = MAX(s.group.ecn, host.ecn);
+		bytes = least_bytes(p, at.participant);
+		if (a->is_in_group && (!s.group_bytes || bytes < s.group_bytes))
+			s.group_bytes = bytes;
+		if (bytes != s.usual_bytes && hosts) {
+			memcpy(hosts[s.host_count].ip, a->addr.ip, sizeof(a->addr.ip));
+			hosts[s.host_count].bytes = bytes;
 		}
-		if (host.bytes == s.usual.bytes && host.ecn == APUS_DP_ECN_UNTESTED)
-			continue;
-		memcpy(host.ip, a->addr.ip, sizeof(host.ip));
-		if (hosts)
-			hosts[s.host_count] = host;
-		s.host_count++;
+		s.host_count += bytes != s.usual_bytes;
 	}
-	s.group.bytes = s.group.bytes ? s.group.bytes : s.usual.bytes;
+	s.group_bytes = s.group_bytes ? s.group_bytes : s.usual_bytes;
 	return s;
 }
 
@@ -208,7 +196,7 @@ void apus_ctl_mtu_publish(struct apus_participant *p)
 		apus_ctl_graph_freed(p->graph) + apus_ctl_discovery_validations(p->discovery);
 	struct apus_dp_path_sizes sizes;
 
-	if (!m->has_news && m->changes_seen == changes)
+	if (!m || !(m->has_news || m->changes_seen != changes))
 		return;
 	sizes = list_sizes(p, NULL);
 	if (sizes.host_count) {
@@ -237,20 +225,14 @@ static void schedule(const struct apus_participant *p, struct apus_ctl_address *
 	apus_ctl_discovery_schedule(p->discovery, &a->probes[APUS_CTL_PROBE_SIZE], due);
 }
 
-/* The short period outlasts the gaps of a slow stream. */
-static struct apus_mono next_round(const struct apus_ctl_address *a, struct apus_mono now)
-{
-	return apus_ctl_next_period(now, now.ns - a->ecn_tested.ns < PERIOD_NS ? ECN_PERIOD_NS
-									       : PERIOD_NS);
-}
-
 static void end_round(const struct apus_participant *p, struct apus_ctl_address *a,
-		      struct apus_mono next)
+		      int skipped_periods, struct apus_mono now)
 {
 	a->size.probe_bytes = 0;
 	a->is_probe_small = false;
 	a->probes[APUS_CTL_PROBE_SIZE] = (struct apus_ctl_probe){0};
-	schedule(p, a, next);
+	schedule(p, a,
+		 apus_mono_add(apus_ctl_next_period(now, PERIOD_NS), skipped_periods * PERIOD_NS));
 }
 
 /* One participant answers for its host. The others get their turn only if it falls silent. */
@@ -264,25 +246,21 @@ static void share(const struct apus_participant *p, const struct apus_ctl_addres
 		if (other == a || other->token != a->token || !other->size.bytes)
 			continue;
 		other->size.bytes = a->size.bytes;
-		other->size.ecn = a->size.ecn;
-		memcpy(other->demands, a->demands, sizeof(a->demands));
-		end_round(p, other, apus_mono_add(apus_ctl_next_period(now, PERIOD_NS), PERIOD_NS));
+		other->large_count = a->large_count;
+		end_round(p, other, 1, now);
 	}
 }
 
-/* True once for all demands since the last call. An address begins with one of each kind that can occur. */
-static bool take_demand(const struct apus_participant *p, const struct apus_ctl_participant *peer,
-			struct apus_ctl_address *a, enum apus_dp_demand kind)
+static uint32_t count_large(const struct apus_participant *p,
+			    const struct apus_ctl_participant *peer,
+			    const struct apus_ctl_address *a)
 {
-	const uint32_t old_count = a->demands[kind];
+	uint32_t sum = 0;
 
-	static_assert(sizeof(a->demands) == APUS_DP_DEMAND_KINDS * sizeof(old_count));
-	a->demands[kind] = kind == APUS_DP_DEMAND_SIZE ? p->net->mtu->searches
-						       : p->workers[0]->config.uses_ecn;
 	for (uint32_t i = 0; i < p->worker_count; i++)
-		a->demands[kind] += apus_dp_path_demands(&p->workers[i]->out.mtu, kind,
-							 &peer->proof, a->is_in_group);
-	return a->demands[kind] != old_count;
+		sum += apus_dp_path_large_count(&p->workers[i]->out.mtu, &peer->proof,
+						a->is_in_group);
+	return sum;
 }
 
 void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_address *a,
@@ -292,7 +270,7 @@ void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_addres
 	struct apus_ctl_address_cursor at = {0};
 	const struct apus_ctl_address *known;
 
-	if (!a)
+	if (!m || !a)
 		return;
 	m->has_news |= !a->size.bytes || (is_in_group && !a->is_in_group);
 	a->is_in_group |= is_in_group;
@@ -304,48 +282,31 @@ void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_addres
 		return;
 	}
 	a->token = apus_ctl_token_of(p, &a->addr);
-	while ((known = apus_ctl_discovery_next_address(p->discovery, &at))) {
-		if (known->token != a->token || !known->size.bytes || known == a)
-			continue;
-		a->size.bytes = known->size.bytes;
-		a->size.ecn = known->size.ecn;
-	}
-	a->watched = apus_mono_now();
-	schedule(p, a, a->watched);
+	while ((known = apus_ctl_discovery_next_address(p->discovery, &at)))
+		if (known->token == a->token && known->size.bytes && known != a)
+			a->size.bytes = known->size.bytes;
+	apus_ctl_path_size_begin(&a->size);
+	schedule(p, a, apus_mono_now());
 	apus_dp_worker_wake(p->control);
 }
 
-bool apus_ctl_mtu_is_testing(const struct apus_participant *p,
-			     const struct apus_ctl_participant *peer, struct apus_mono since)
-{
-	const struct apus_ctl_address *a = apus_ctl_discovery_validated(p->discovery, peer);
-
-	return p->workers[0]->config.uses_ecn && a && a->watched.ns &&
-	       a->size.ecn == APUS_DP_ECN_UNTESTED && apus_mono_before(since, a->watched);
-}
-
-static void note_answer(const struct apus_participant *p, const struct apus_ctl_participant *peer,
-			struct apus_ctl_address *a, bool has_passed, struct apus_mono now)
+static void note_answer(const struct apus_participant *p, struct apus_ctl_address *a, bool is_large,
+			struct apus_mono now)
 {
 	struct apus_ctl_probe *probe = &a->probes[APUS_CTL_PROBE_SIZE];
-	const struct apus_ctl_path_size old = a->size;
-	const bool was_ecn = old.probe_bytes == APUS_CTL_ECN_PROBE;
+	const uint16_t old_bytes = a->size.bytes;
 
 	a->round_trip_ns = MIN(now.ns - probe->sent.ns, APUS_NS_PER_SEC);
 	a->is_probe_small = false;
 	a->size_answers = 0;
-	if (was_ecn)
-		a->ecn_tested = now;
 	*probe = (struct apus_ctl_probe){0};
-	apus_ctl_path_size_note(&a->size, has_passed);
-	p->net->mtu->has_news |= a->size.bytes != old.bytes || a->size.ecn != old.ecn;
-	if (!a->size.probe_bytes && !was_ecn && take_demand(p, peer, a, APUS_DP_DEMAND_ECN))
-		apus_ctl_path_size_begin_ecn(&a->size);
+	apus_ctl_path_size_note(&a->size, is_large);
+	p->net->mtu->has_news |= a->size.bytes != old_bytes;
 	share(p, a, now);
 	if (a->size.probe_bytes)
 		schedule(p, a, now);
 	else
-		end_round(p, a, next_round(a, now));
+		end_round(p, a, 0, now);
 }
 
 void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token)
@@ -358,7 +319,7 @@ void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token)
 
 		if (a->probes[APUS_CTL_PROBE_SIZE].sent.ns &&
 		    (is_large || (a->is_probe_small && token == apus_ctl_size_token(a, true))))
-			note_answer(p, at.participant, a, is_large, apus_mono_now());
+			note_answer(p, a, is_large, apus_mono_now());
 	}
 }
 
@@ -375,9 +336,9 @@ static bool poll_acknack(const struct apus_participant *p, const struct apus_ctl
 		if (left_ns < 0)
 			return false;
 	} else if (a->is_probe_small ||
-		   (answer == APUS_CTL_ANSWERED && (apus_ctl_path_size_confirms(&a->size) ||
+		   (answer == APUS_CTL_ANSWERED && (a->size.probe_bytes == a->size.bytes ||
 						    ++a->size_answers >= ACKNACKS_NEEDED))) {
-		note_answer(p, peer, a, !a->is_probe_small, now);
+		note_answer(p, a, !a->is_probe_small, now);
 		if (!a->size.probe_bytes)
 			return true;
 	} else {
@@ -390,19 +351,6 @@ static bool poll_acknack(const struct apus_participant *p, const struct apus_ctl
 	return true;
 }
 
-/* Returns false if there is nothing to test. */
-static bool begin_round(const struct apus_participant *p, const struct apus_ctl_participant *peer,
-			struct apus_ctl_address *a, struct apus_mono now)
-{
-	if (!apus_mono_before(now, a->size_due) && take_demand(p, peer, a, APUS_DP_DEMAND_SIZE)) {
-		apus_ctl_path_size_begin(&a->size);
-		a->size_due = apus_ctl_next_period(now, PERIOD_NS);
-	} else if (take_demand(p, peer, a, APUS_DP_DEMAND_ECN)) {
-		apus_ctl_path_size_begin_ecn(&a->size);
-	}
-	return a->size.probe_bytes;
-}
-
 void apus_ctl_mtu_probe(void *user, struct apus_ctl_participant *peer, struct apus_ctl_address *a,
 			struct apus_mono now)
 {
@@ -411,14 +359,19 @@ void apus_ctl_mtu_probe(void *user, struct apus_ctl_participant *peer, struct ap
 	const bool echoes = apus_ctl_participant_is_current(peer);
 	int64_t wait_ns;
 
-	if (!is_in_use(peer, a) || (!a->size.probe_bytes && !begin_round(p, peer, a, now))) {
-		end_round(p, a, next_round(a, now));
+	if (!is_in_use(peer, a) ||
+	    (!a->size.probe_bytes && a->large_count == count_large(p, peer, a))) {
+		end_round(p, a, 0, now);
 		return;
+	}
+	if (!a->size.probe_bytes) {
+		a->large_count = count_large(p, peer, a);
+		apus_ctl_path_size_begin(&a->size);
 	}
 	if (probe->sent.ns && !echoes && poll_acknack(p, peer, a, now))
 		return;
 	if (probe->count == ATTEMPTS_MAX) {
-		end_round(p, a, next_round(a, now));
+		end_round(p, a, 0, now);
 		return;
 	}
 	wait_ns = ECHO_NS << probe->count++;

@@ -166,7 +166,7 @@ void apus_ctl_domain_announce_on_loopback(struct apus_participant *p);
 apus_ctl_prober_fn apus_ctl_race_probe;
 void apus_ctl_race_on_echo(struct apus_participant *p, const struct apus_dp_addr *from,
 			   uint64_t token);
-/** Sends a datagram of `bytes` that may not be fragmented; 0 and APUS_CTL_ECN_PROBE mean a small one. Returns false if the peer
+/** Sends a datagram of `bytes` that may not be fragmented; 0 means a small one. Returns false if the peer
  *  cannot be asked now. Needs the control worker's lock, like the next call. */
 bool apus_ctl_size_probe_send(struct apus_participant *p, const struct apus_ctl_participant *peer,
 			      struct apus_ctl_address *a, uint32_t bytes, struct apus_mono now);
@@ -187,9 +187,6 @@ int apus_ctl_mtu_open(struct apus_participant *p);
 /** Follows the size of the path to an address from now on, because long datagrams may go there. */
 void apus_ctl_mtu_watch(const struct apus_participant *p, struct apus_ctl_address *a,
 			bool is_in_group);
-/** True while the first round of probes to a peer is under way, if it began after `since`. */
-bool apus_ctl_mtu_is_testing(const struct apus_participant *p,
-			     const struct apus_ctl_participant *peer, struct apus_mono since);
 apus_ctl_prober_fn apus_ctl_mtu_probe;
 void apus_ctl_mtu_on_echo(struct apus_participant *p, uint64_t token);
 /** Tells the workers the sizes that have changed. No worker lock is held. */

@@ -25,7 +25,6 @@ struct padder {
 	struct apus_dp_queue queue; /* first */
 	struct apus_dp_queue *exit;
 	uint32_t bytes;
-	bool is_ecn_capable;
 };
 
 uint64_t apus_ctl_token_of(const struct apus_participant *p, const struct apus_dp_addr *host)
@@ -66,7 +65,6 @@ static int pad(struct apus_dp_queue *queue, const struct apus_dp_tx *tx, int n)
 	uint8_t head[4] = {APUS_WIRE_PAD, 1, (uint8_t)bytes, (uint8_t)(bytes >> 8)};
 	struct apus_dp_tx padded = *tx;
 
-	padded.is_ecn_capable = padder->is_ecn_capable;
 	if (padder->bytes > tx->iov[0].iov_len) {
 		padded.to.marks = APUS_DP_DONT_FRAGMENT;
 		padded.ticket = NULL;
@@ -124,11 +122,9 @@ bool apus_ctl_size_probe_send(struct apus_participant *p, const struct apus_ctl_
 			      struct apus_ctl_address *a, uint32_t bytes, struct apus_mono now)
 {
 	static const struct apus_dp_queue_ops ops = {.tx = pad};
-	struct padder padder = {
-		.queue = {.ops = &ops},
-		.exit = p->builtin->control_exit,
-		.bytes = bytes > APUS_CTL_ECN_PROBE ? bytes - p->builtin->seal_message_bytes : 0,
-		.is_ecn_capable = bytes == APUS_CTL_ECN_PROBE};
+	struct padder padder = {{.ops = &ops},
+				p->builtin->control_exit,
+				bytes ? bytes - p->builtin->seal_message_bytes : 0};
 	struct apus_dp_out *out = &p->control->out;
 	struct apus_dp_queue *queue = out->queue;
 	bool is_sent = true;

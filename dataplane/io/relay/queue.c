@@ -522,7 +522,6 @@ static int send_one(struct relay_queue *r, const struct apus_dp_tx *tx)
 		at += tx->iov[i].iov_len;
 	}
 	apus_dp_relay_put_addr(&packet, &tx->to);
-	((uint8_t *)packet.word)[APUS_DP_RELAY_ECN_AT] = tx->is_ecn_capable;
 	apus_shm_packet_commit(&r->out, &packet);
 	apus_counter_add(&r->q.counters.tx_bytes, length);
 	return 1;

@@ -183,10 +183,7 @@ static inline void apus_dp_relay_get_addr(const struct apus_shm_packet *packet,
 	addr_out->marks = ((const uint8_t *)packet->word)[sizeof(*addr_out)];
 }
 
-/** The byte of an outbound packet's words that is 1 if the datagram is ECN-capable. It follows the marks. */
-#define APUS_DP_RELAY_ECN_AT (sizeof(struct apus_dp_addr) + 1)
-
-_Static_assert(APUS_DP_RELAY_ECN_AT < APUS_SHM_PACKET_WORDS * sizeof(uint64_t),
+_Static_assert(sizeof(struct apus_dp_addr) < APUS_SHM_PACKET_WORDS * sizeof(uint64_t),
 	       "an address fits the words of a packet");
 
 /** The notes in the ring to the application. */

@@ -226,7 +226,6 @@ static bool to_tx(const struct apus_dp_relay_client *c, const struct apus_shm_pa
 	apus_dp_relay_get_addr(packet, &tx->to);
 	tx->interface_idx = (int16_t)((int32_t)packet->mark - 1);
 	tx->iov_count = 1;
-	tx->is_ecn_capable = ((const uint8_t *)packet->word)[APUS_DP_RELAY_ECN_AT];
 	tx->iov[0] = (struct iovec){packet->bytes, packet->length};
 	return tx->to.family == c->ask.family && tx->to.port != 0 &&
 	       packet->mark <= c->ask.interface_count && packet->length <= c->queue->mtu_bytes;

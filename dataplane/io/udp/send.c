@@ -16,7 +16,6 @@
 #include "dataplane/io/udp/udp.h"
 
 #include <errno.h>
-#include <netinet/ip.h>
 #include <netinet/udp.h>
 
 #ifndef UDP_SEGMENT
@@ -78,7 +77,6 @@ int apus_dp_udp_run_length(const struct apus_dp_udp *u, const struct apus_dp_tx 
 		if (bytes == 0 || bytes > piece_bytes ||
 		    sum_bytes + bytes > APUS_DP_SEGMENT_RUN_BYTES ||
 		    tx[count].interface_idx != tx[0].interface_idx ||
-		    tx[count].is_ecn_capable != tx[0].is_ecn_capable ||
 		    !apus_dp_addr_equal(&tx[count].to, &tx[0].to))
 			break;
 		sum_bytes += bytes;
@@ -127,8 +125,7 @@ static void choose_interface(const struct apus_dp_udp *u, const struct apus_dp_t
 void apus_dp_udp_set_control(const struct apus_dp_udp *u, const struct apus_dp_tx *tx,
 			     uint16_t piece_bytes, struct msghdr *message)
 {
-	const int tos =
-		(tx->to.marks & APUS_DP_DSCP_MASK) | (tx->is_ecn_capable ? IPTOS_ECN_ECT0 : 0);
+	const int tos = tx->to.marks & APUS_DP_DSCP_MASK;
 
 	message->msg_controllen = 0;
 	choose_interface(u, tx, message);
@@ -258,7 +255,7 @@ static APUS_NOINLINE ssize_t send_message(struct apus_dp_udp *u, int fd,
 		uint8_t bytes[APUS_DP_UDP_CONTROL_BYTES];
 	} control;
 
-	if (tx->iov_count == 1 && tx->interface_idx <= 0 && !(tx->to.marks | tx->is_ecn_capable))
+	if (tx->iov_count == 1 && tx->interface_idx <= 0 && !tx->to.marks)
 		return apus_dp_sys_sendto(fd, tx->iov[0].iov_base, tx->iov[0].iov_len, MSG_DONTWAIT,
 					  &to.any, to_bytes);
 	memset(&control, 0, sizeof(control));

@@ -47,7 +47,6 @@ struct slot {
 	struct apus_dp_addr address;
 	uint32_t piece_bytes;
 	int16_t interface_idx;
-	bool is_ecn_capable;
 	uint16_t count; /* datagrams; 0: the slot is free */
 	union {
 		struct cmsghdr align;
@@ -83,7 +82,6 @@ static void send_singly(struct apus_dp_udp *u, const struct slot *slot)
 		struct apus_dp_tx tx = {.to = slot->address,
 					.interface_idx = slot->interface_idx,
 					.iov_count = 1,
-					.is_ecn_capable = slot->is_ecn_capable,
 					.iov = {{at, bytes}}};
 
 		if (apus_dp_backlog_holds(&u->q, &tx) ||
@@ -191,7 +189,6 @@ static void fill_slot(struct apus_dp_udp *u, struct slot *slot, uint8_t *memory,
 		slot->piece_bytes += (uint32_t)tx->iov[k].iov_len;
 	slot->address = tx->to;
 	slot->interface_idx = tx->interface_idx;
-	slot->is_ecn_capable = tx->is_ecn_capable;
 	slot->iov = (struct iovec){memory, gather(tx, count, memory)};
 	slot->message = (struct msghdr){
 		.msg_name = &slot->to,

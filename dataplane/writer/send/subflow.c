@@ -8,7 +8,6 @@
  * unless a best-effort reader is behind that.
  * So a reader moves between a group and a subflow of its own by new routes alone, and keeps its cursor.
  */
-#include "dataplane/flow/ecn.h"
 #include "dataplane/writer/send/sender.h"
 
 #include <string.h>
@@ -29,8 +28,6 @@ static void enter_path(const struct apus_dp_writer *w, struct apus_dp_destinatio
 	    w->worker->config.queue->ops->drain_pause_ns)
 		path->drain_turn_bytes = FIRST_TURN_BYTES;
 	path->best_effort_count += d->best_effort != NULL;
-	if (d->best_effort && w->worker->config.uses_ecn)
-		w->worker->out.is_ecn_capable = apus_dp_is_ecn_capable;
 }
 
 static void leave_path(const struct apus_dp_writer *w, struct apus_dp_destination *d)

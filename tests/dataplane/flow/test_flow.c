@@ -3,10 +3,8 @@
  * Goal: the window fills a link without a long queue, flights forget nothing early, and paths serve by priority.
  * Method: the pure modules against a model of a link with one queue.
  */
-#include "dataplane/flow/ecn.h"
 #include "dataplane/flow/path.h"
 
-#include <arpa/inet.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -222,42 +220,6 @@ static void addresses_beyond_the_table_spread_over_its_paths(void **state)
 		assert_int_equal(paths.at[i].subflow_count, 3);
 }
 
-static bool is_ecn_capable(const char *ip, uint32_t best_effort_count, enum apus_dp_path_mode mode,
-			   enum apus_dp_ecn probed)
-{
-	static struct apus_dp_paths paths;
-	static struct apus_dp_worker worker;
-	struct apus_dp_addr addr = {.family = strchr(ip, ':') ? AF_INET6 : AF_INET, .port = 7411};
-	struct apus_dp_path *path;
-
-	assert_int_equal(inet_pton(addr.family, ip, addr.ip + (addr.family == AF_INET ? 12 : 0)),
-			 1);
-	worker.paths = &paths;
-	worker.out.mtu.sizes.usual.ecn = probed;
-	path = apus_dp_path_to(&paths, &addr);
-	path->best_effort_count = best_effort_count;
-	path->congestion.mode = (uint8_t)mode;
-	return apus_dp_is_ecn_capable(&worker.out, &addr);
-}
-
-static void only_tested_best_effort_paths_that_do_not_compete_use_ecn(void **state)
-{
-	static const char *const remote[] = {"10.255.0.1", "11.0.0.1",    "239.255.0.1",
-					     "fd77::1",    "2001:db9::1", "ff15::1"};
-
-	(void)state;
-	for (size_t i = 0; i < APUS_ARRAY_LENGTH(remote); i++) {
-		const char *ip = remote[i];
-
-		assert_true(is_ecn_capable(ip, 1, APUS_DP_PATH_FREE, APUS_DP_ECN_PASSES));
-		assert_true(is_ecn_capable(ip, 1, APUS_DP_PATH_STEERING, APUS_DP_ECN_PASSES));
-		assert_false(is_ecn_capable(ip, 1, APUS_DP_PATH_COMPETING, APUS_DP_ECN_PASSES));
-		assert_false(is_ecn_capable(ip, 0, APUS_DP_PATH_FREE, APUS_DP_ECN_PASSES));
-		assert_false(is_ecn_capable(ip, 1, APUS_DP_PATH_FREE, APUS_DP_ECN_UNTESTED));
-		assert_false(is_ecn_capable(ip, 1, APUS_DP_PATH_FREE, APUS_DP_ECN_DROPPED));
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -272,7 +234,6 @@ int main(void)
 		cmocka_unit_test(subflows_queue_by_priority_and_in_turn),
 		cmocka_unit_test(a_path_in_use_keeps_its_address),
 		cmocka_unit_test(addresses_beyond_the_table_spread_over_its_paths),
-		cmocka_unit_test(only_tested_best_effort_paths_that_do_not_compete_use_ecn),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -190,7 +190,7 @@ static enum fate fate_at(struct port *port, struct packet *packet)
 	if (!fits(&port_of(packet->source, packet)->link, packet) || !fits(link, packet))
 		return FATE_TOO_BIG;
 	if (port->outages[packet->source] || (is_multicast && port->multicast_outages) ||
-	    (link->drops_ecn && packet->is_ecn_capable) || loses(port, packet))
+	    loses(port, packet))
 		return FATE_LOST;
 	if (!sim_policer_admits(&port->multicast_policer, is_multicast * link->multicast_bps,
 				link->burst_bytes, packet) ||

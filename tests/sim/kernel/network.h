@@ -29,7 +29,7 @@ struct packet {
 	struct socket *sender;
 	struct address from, to;
 	int network, source, host; /* the sending and the receiving host; -1: not chosen, or none */
-	bool may_fragment, is_late, is_ecn_capable;
+	bool may_fragment, is_late;
 	bool is_overdue;           /* CoDel drops it when it leaves its queue */
 	int64_t frame_bytes;       /* the smallest MTU so far */
 	int64_t waited_ns;         /* in queues */

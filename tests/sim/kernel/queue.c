@@ -6,7 +6,7 @@
 #define CODEL_INTERVAL_NS (100 * MS)
 #define CODEL_MTU_BYTES   1538
 
-/* RFC 8289 with the defaults of Linux, but the drops do not become more frequent. An ECN-capable packet is only marked. */
+/* RFC 8289 with the defaults of Linux, but the drops do not become more frequent. */
 static bool codel_drops(struct queue *queue, int64_t waited_ns)
 {
 	if (waited_ns < CODEL_TARGET_NS || queue->waiting_bytes <= CODEL_MTU_BYTES) {
@@ -27,8 +27,7 @@ static void start_first(struct queue *queue)
 
 	queue->waiting_bytes -= sim_wire_bytes(packet);
 	packet->waited_ns += sim_now;
-	packet->is_overdue |= queue->has_codel && codel_drops(queue, packet->waited_ns) &&
-			      !packet->is_ecn_capable;
+	packet->is_overdue |= queue->has_codel && codel_drops(queue, packet->waited_ns);
 	sim_schedule(&queue->event, sim_now + sim_wire_bytes(packet) * 8 * SECOND / queue->bps);
 }
 

@@ -8,7 +8,6 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <netinet/ip.h>
 #include <netinet/udp.h>
 #include <stdlib.h>
 #include <string.h>
@@ -229,14 +228,6 @@ static int multicast_network(const struct socket *s, struct msghdr *message)
 	return s->multicast_network;
 }
 
-static bool is_ecn_capable(struct msghdr *message)
-{
-	for (struct cmsghdr *c = CMSG_FIRSTHDR(message); c; c = CMSG_NXTHDR(message, c))
-		if (c->cmsg_level == SOL_IP && c->cmsg_type == IP_TOS)
-			return IPTOS_ECN(*(int *)CMSG_DATA(c)) != IPTOS_ECN_NOT_ECT;
-	return false;
-}
-
 static struct address destination(const struct socket *s, const struct msghdr *message)
 {
 	return message->msg_name ? address_of(message->msg_name) : s->peer;
@@ -266,7 +257,6 @@ static void transmit(struct socket *s, struct msghdr *message, size_t piece_byte
 		packet->sender = s;
 		packet->to = destination(s, message);
 		packet->network = multicast_network(s, message);
-		packet->is_ecn_capable = is_ecn_capable(message);
 		packet->length = (uint32_t)length;
 		memcpy(packet->bytes, all + at, length);
 		sim_transmit(packet);
