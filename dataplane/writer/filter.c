@@ -13,7 +13,6 @@
 #include "dataplane/writer/internal.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/select.h"
-#include "dataplane/writer/split.h"
 #include "wire/bytes.h"
 
 #include <string.h>
@@ -105,15 +104,14 @@ void apus_dp_writer_set_filtered(struct apus_dp_writer *w, struct apus_dp_destin
 void apus_dp_writer_filter_derive(struct apus_dp_writer *w)
 {
 	group_by_filter(w);
-	w->filtering.gap_ns = w->routes.splits.has_candidate ? APUS_DP_SPLIT_GAP_NS : 0;
+	w->filtering.has_gaps = false;
 	w->routes.locals.open_count = w->routes.subflows.open_count = w->filtering.remote_count = 0;
 	for (uint32_t i = 0; i < w->routes.destination_count; i++) {
 		struct apus_dp_destination *d = &w->routes.destinations[i];
 
 		if (apus_dp_writes_replies(w))
 			continue;
-		if (d->filtered && d->reliable && !d->state->is_split)
-			w->filtering.gap_ns = APUS_DP_GAP_FLUSH_NS;
+		w->filtering.has_gaps |= d->filtered && d->reliable;
 		if (d->filtered && !w->config.directed)
 			w->filtering.remote_count += d->kind != APUS_DP_TO_LOCAL;
 		else if (d->kind != APUS_DP_TO_LOG)
@@ -179,7 +177,6 @@ void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot)
 		apus_dp_replies_select(w, slot);
 		return;
 	}
-	apus_dp_writer_count_unfiltered(w);
 	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next)
 		log->selected = log->matched;
 	for (uint32_t i = 0;
@@ -198,8 +195,6 @@ uint32_t apus_dp_writer_follow_index(struct apus_dp_writer *w, struct apus_dp_en
 	uint32_t count = 0;
 
 	e->unsure = is_unsure;
-	if (APUS_UNLIKELY(is_unsure))
-		apus_dp_writer_count_unfiltered(w);
 	for (uint32_t i = 0; i < passed; i++) {
 		const struct apus_dp_writer_follower *it = &f->followers[f->first[f->passed[i]]];
 

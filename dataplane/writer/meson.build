@@ -40,7 +40,6 @@ dataplane_sources += files(
   'service/shares.c',
   'sets.c',
   'shm.c',
-  'split.c',
   'stall.c',
   'status.c',
   'stored.c',

@@ -121,7 +121,7 @@ static void announce(struct apus_dp_writer *w, struct apus_dp_writer_state *to,
 						    now);
 		}
 	}
-	w->seq.last_repeat = w->seq.sent = w->seq.handed = w->seq.last;
+	w->seq.sent = w->seq.handed = w->seq.last;
 	for (uint32_t i = 0; i < w->routes.network_count; i++) {
 		struct apus_dp_destination *d = &w->routes.destinations[i];
 		struct apus_dp_subflow *st = &d->subflow;

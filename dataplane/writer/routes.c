@@ -5,7 +5,6 @@
  */
 #include "dataplane/writer/log.h"
 #include "dataplane/writer/send/join.h"
-#include "dataplane/writer/split.h"
 
 #include <string.h>
 
@@ -139,7 +138,7 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 	uint32_t *place = find_addr(w, addr);
 	struct apus_dp_destination *d;
 
-	if (*place && !s->is_split && !w->config.role && !w->config.shows_filter) {
+	if (*place && !w->config.role && !w->config.shows_filter) {
 		s->destination = *place - 1;
 		d = &w->routes.destinations[s->destination];
 		d->target.reader.value = 0;
@@ -231,7 +230,7 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 			w->routes.destinations[*find_addr(w, group) - 1].filtered = false;
 }
 
-static void add_network_readers(struct apus_dp_writer *w)
+static void derive_network(struct apus_dp_writer *w)
 {
 	memset(w->routes.by_addr, 0,
 	       ((size_t)w->routes.bucket_mask + 1) * sizeof(*w->routes.by_addr));
@@ -246,20 +245,6 @@ static void add_network_readers(struct apus_dp_writer *w)
 	}
 	w->routes.network_count = w->routes.destination_count;
 	group_by_destination(w);
-}
-
-static void derive_network(struct apus_dp_writer *w)
-{
-	const uint32_t kept_count = w->routes.network_count;
-
-	add_network_readers(w);
-	if (!apus_dp_writer_find_splits(w, kept_count))
-		return;
-	w->routes.network_count = kept_count;
-	APUS_DP_EACH_MATCH (s, w)
-		if (s->destination >= kept_count)
-			s->destination = UINT32_MAX;
-	add_network_readers(w);
 }
 
 /* --- all routes ------------------------------------------------------------------------------ */
@@ -278,7 +263,6 @@ static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *
 		s->owed_last = w->seq.sent;
 	if (s->destination >= w->routes.network_count)
 		s->destination = UINT32_MAX;
-	s->is_split &= s->destination != UINT32_MAX;
 	if (!is_served(s) || !s->match->multicast.family)
 		s->net.reach.place = APUS_DP_NO_GROUP;
 	s->owing_at = 0;
@@ -312,21 +296,6 @@ static bool is_apart(const struct apus_dp_writer *w, const struct apus_dp_writer
 		if (s != newcomer && apus_dp_addr_equal(&s->net.addr, &newcomer->net.addr))
 			return false;
 	return is_served(newcomer) && !is_worthwhile(w, &newcomer->match->multicast, false);
-}
-
-/* The subflow of a crowd that is split now may have stopped within a sample, whose rest is for one reader only. */
-static void trim_splits(struct apus_dp_writer *w)
-{
-	APUS_DP_EACH_SUBFLOW(d, w)
-	{
-		struct apus_dp_position *next = &d->subflow.next;
-		const uint32_t slot = d->state->is_split && next->fragment
-					      ? apus_dp_cache_find(&w->cache, next->seq)
-					      : APUS_SHM_NO_SLOT;
-
-		if (slot != APUS_SHM_NO_SLOT && !apus_dp_writer_wanted(w, slot, d))
-			next->fragment = 0;
-	}
 }
 
 /* The readers that get what is written now, even if this process then crashes. */
@@ -363,8 +332,6 @@ void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer
 			apus_dp_writer_owing_enter(w, s->idx);
 	}
 	apus_dp_writer_resume_subflows(w);
-	if (w->routes.splits.has_candidate)
-		trim_splits(w);
 	w->flow.awaits_acks = false;
 	w->readers.may_be_refused = apus_dp_writer_may_be_refused(w);
 	apus_dp_writer_filter_derive(w);

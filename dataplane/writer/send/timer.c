@@ -2,7 +2,6 @@
 /* A subflow's timer, which does what due.c says. */
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
-#include "dataplane/writer/split.h"
 
 /* Returns true if a reader has become unresponsive. */
 static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, struct apus_mono now)
@@ -112,8 +111,6 @@ void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	struct apus_dp_writer *w = APUS_CONTAINER_OF(timer, struct apus_dp_writer, timers.gap);
 	uint32_t left = APUS_DP_GAPS_A_TIME;
 
-	if (apus_dp_writer_review_splits(w))
-		apus_dp_writer_derive(w, NULL);
 	for (uint32_t n = 0; n < w->routes.network_count && left; n++) {
 		struct apus_dp_destination *d =
 			&w->routes
@@ -129,5 +126,5 @@ void apus_dp_writer_gap_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	}
 	if (!left)
 		apus_dp_wheel_arm(&w->worker->wheel, timer,
-				  apus_mono_add(now, w->filtering.gap_ns));
+				  apus_mono_add(now, APUS_DP_GAP_FLUSH_NS));
 }

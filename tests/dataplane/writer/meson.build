@@ -12,10 +12,10 @@ foreach name : [
   'joins',
   'many_filters',
   'multicast_writer',
+  'many_readers',
   'proof',
   'rate_limit',
   'special_cases',
-  'split',
   'tally',
 ]
   test('dataplane-writer-' + name, executable('test_' + name, 'test_' + name + '.c',

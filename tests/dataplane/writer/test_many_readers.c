@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: among many readers of one worker, a sample or a joiner costs the readers that it concerns, and none loses by that.
+ * Goal: many readers of one worker share the datagrams of a change, whatever their filters, and none loses by that.
  * Method: two workers on a wire in memory (wire_pair.h), with counts of what the readers receive and send.
  */
 #include "control/filter/filter.h"
 #include "control/filter/index.h"
-#include "dataplane/writer/split.h"
 #include "tests/dataplane/support/wire_pair.h"
 
 #include <setjmp.h>
@@ -15,7 +14,7 @@
 
 #include <cmocka.h>
 
-#define READERS (APUS_DP_SPLIT_READERS + 22)
+#define READERS 150
 #define SETTLE  (3 * APUS_NS_PER_SEC)
 
 /* Reader i wants x = i, unless the filter of the last one says otherwise. */
@@ -248,28 +247,6 @@ static uint64_t settle_and_check(void)
 		sum;                                                               \
 	})
 
-static void a_sample_visits_only_its_reader(void **state)
-{
-	(void)state;
-	for (int is_best_effort = 0; is_best_effort < 2; is_best_effort++) {
-		uint64_t others;
-
-		begin((struct setup){.is_best_effort = is_best_effort});
-		match(READERS);
-		wire_run(&pair, SETTLE);
-		others = SUM(heartbeats) + SUM(gaps) + SUM(acknacks_sent);
-		write_round(READERS);
-		assert_int_equal(settle_and_check(), 0);
-		assert_int_equal(SUM(received), READERS);
-		assert_in_range(SUM(heartbeats) + SUM(gaps) + SUM(acknacks_sent) - others, 0,
-				10 * READERS);
-		/* The readers also learn of the numbers that they have rejected. */
-		for (uint32_t i = 0; i < READERS && !is_best_effort; i++)
-			assert_int_equal(readers[i].dp->matches[0]->net.window.next, READERS + 1);
-		end();
-	}
-}
-
 static void a_sample_that_several_readers_want_leaves_once(void **state)
 {
 	static const char *const filters[] = {"x IN (0, 1000)", "y = 0", "x = y"};
@@ -287,85 +264,32 @@ static void a_sample_that_several_readers_want_leaves_once(void **state)
 	}
 }
 
-/* The filter of the last reader has another field, so its coming and going joins and splits the crowd. */
-static void no_loss_is_hidden_while_a_crowd_splits_and_joins(void **state)
+static void disjoint_filters_hide_no_loss(void **)
 {
-	(void)state;
 	for (int is_best_effort = 0; is_best_effort < 2; is_best_effort++) {
-		begin((struct setup){.is_best_effort = is_best_effort, .last_filter = "y = 1"});
-		match(READERS - 1);
+		begin((struct setup){.is_best_effort = is_best_effort});
+		match(READERS);
 		wire_run(&pair, SETTLE);
 		wire_set(&pair, 10, 5, 5);
-		for (uint32_t round = 0; round < 12; round++) {
-			match(READERS - round % 2);
-			write_round(READERS - 1);
-			assert_int_equal(ends.writer->routes.network_count,
-					 round % 2 ? READERS - 1 : 1);
-		}
+		for (uint32_t round = 0; round < 4; round++)
+			write_round(READERS);
 		assert_int_equal(settle_and_check() > 0, is_best_effort);
 		end();
 	}
 }
 
-static void subflows_that_wait_miss_nothing(void **state)
+static void a_change_leaves_once_despite_disjoint_filters(void **)
 {
-	struct apus_dp_repeat job = {.is_for_all = true};
-	const struct apus_counter *received;
-	uint64_t before;
+	static const enum apus_change kinds[] = {APUS_ALIVE, APUS_DISPOSE, APUS_UNREGISTER};
 
-	(void)state;
-	begin((struct setup){.is_durable = true});
-	match(READERS);
-	wire_run(&pair, SETTLE);
-	apus_dp_worker_take_turn(pair.a.worker);
-	apus_dp_writer_set_flow(ends.writer, 0, 50000);
-	apus_dp_worker_end_turn(pair.a.worker);
-	wire_set(&pair, 10, 0, 0);
-	for (int i = 0; i < 3; i++)
-		write_round(READERS);
-	assert_int_equal(settle_and_check(), 0);
-
-	/* A current value, which meets no filter, lies behind the last sample of its subflow. */
-	wire_set(&pair, 0, 0, 0);
-	received = &readers[0].dp->counters.received;
-	before = apus_counter_get(received);
-	for (int i = 0; i < 2 * APUS_DP_BATCH_PLACES; i++)
-		write_change(0, APUS_ALIVE);
-	for (int i = 0; i < 2 * APUS_DP_BATCH_PLACES; i++)
-		assert_int_equal(wire_write(&pair, &ends, "BLUE", -1, APUS_ALIVE), 0);
-	job.reader = readers[0].dp->config.guid;
-	apus_dp_worker_take_turn(pair.a.worker);
-	while (apus_dp_writer_repeat(ends.writer, &job, pair.now) == APUS_DP_REPEAT_MORE)
-		continue;
-	apus_dp_worker_end_turn(pair.a.worker);
-	wire_run(&pair, SETTLE);
-	assert_int_equal(apus_counter_get(received) - before, 2 * APUS_DP_BATCH_PLACES + 1);
-	end();
-}
-
-static void frequent_disposes_leave_once(void **state)
-{
-	uint64_t sent;
-
-	(void)state;
 	begin((struct setup){0});
 	match(READERS);
 	wire_run(&pair, SETTLE);
-	write_change(0, APUS_DISPOSE);
-	assert_int_equal(settle_and_check(), 0);
-	assert_int_equal(ends.writer->routes.network_count, READERS);
-	for (int i = 0; i < 16; i++)
-		write_change(0, APUS_DISPOSE);
-	wire_run(&pair, SETTLE);
-	sent = apus_counter_get(&ends.writer->counters.data_sent);
-	write_change(0, APUS_DISPOSE);
-	assert_int_equal(apus_counter_get(&ends.writer->counters.data_sent), sent + 1);
-
-	wire_set(&pair, 10, 0, 0);
-	for (int i = 0; i < 4; i++)
-		write_round(READERS);
-	assert_int_equal(settle_and_check(), 0);
-	assert_int_equal(ends.writer->routes.network_count, READERS);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(kinds); i++) {
+		write_change(0, kinds[i]);
+		assert_int_equal(settle_and_check(), 0);
+		assert_int_equal(apus_counter_get(&ends.writer->counters.data_sent), i + 1);
+	}
 	end();
 }
 
@@ -399,11 +323,9 @@ static void a_joiner_draws_no_answers_from_a_crowd(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_sample_visits_only_its_reader),
 		cmocka_unit_test(a_sample_that_several_readers_want_leaves_once),
-		cmocka_unit_test(no_loss_is_hidden_while_a_crowd_splits_and_joins),
-		cmocka_unit_test(subflows_that_wait_miss_nothing),
-		cmocka_unit_test(frequent_disposes_leave_once),
+		cmocka_unit_test(disjoint_filters_hide_no_loss),
+		cmocka_unit_test(a_change_leaves_once_despite_disjoint_filters),
 		cmocka_unit_test(a_joiner_draws_no_answers_from_a_crowd),
 	};
 
