@@ -79,6 +79,11 @@ uint32_t apus_participant_info_process(const struct apus_participant_info *info,
 	return record->process_id;
 }
 
+const char *apus_participant_info_host(const struct apus_participant_info *info)
+{
+	return ((const struct shown_participant *)info)->participant->record.host;
+}
+
 struct apus_unseen_time apus_participant_info_unseen(const struct apus_participant_info *info)
 {
 	const struct apus_ctl_participant *p =

@@ -93,13 +93,16 @@ struct apus_participant_info {
 };
 
 /**
- * Returns the process id that an Apus participant has announced, or 0. The id is that of the participant's
+ * Returns the process id that a participant has announced, or 0. The id is that of the participant's
  * own PID namespace. `*program_out` becomes the name of its program, or ""; the pointer may be NULL.
  * Call it inside a callback of apus_visit_participants() or of a graph watch, on that thread, with
  * the pointer that the callback got. The name is valid during the callback. It cannot fail.
  */
 APUS_API uint32_t apus_participant_info_process(const struct apus_participant_info *info,
 						const char **program_out);
+/** Returns the host name that a participant of another vendor has announced, or "". Call it as
+ *  apus_participant_info_process(). The name is valid during the callback. It cannot fail. */
+APUS_API const char *apus_participant_info_host(const struct apus_participant_info *info);
 
 /** Bytes of a type's hash. */
 #define APUS_TYPE_HASH_BYTES 14

@@ -158,6 +158,23 @@ APUS_API void apus_raw_await_types(struct apus_participant *participant);
 APUS_API void apus_raw_settle_type(struct apus_participant *participant,
 				   const struct apus_guid *writer, const struct apus_type *type);
 
+/** The counters whose names start with "record.". */
+enum apus_recorder_counter {
+	APUS_RECORDER_SAMPLES,
+	APUS_RECORDER_BYTES,
+	APUS_RECORDER_MISSED,
+	APUS_RECORDER_WAITING_BYTES,
+	APUS_RECORDER_PARTS,
+	APUS_RECORDER_DELETED_PARTS,
+	APUS_RECORDER_DISK_BYTES,
+	APUS_RECORDER_INCIDENTS,
+};
+
+/** Sets a counter. The participant reports these counters from the first call on. Returns 0 or APUS_EINVAL.
+ *  One thread at a time; does not block. */
+APUS_API int apus_recorder_set_counter(struct apus_participant *participant,
+				       enum apus_recorder_counter counter, uint64_t value);
+
 #ifdef __cplusplus
 }
 #endif

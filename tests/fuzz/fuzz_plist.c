@@ -134,6 +134,14 @@ static void fuzz_participant(const uint8_t *data, size_t size)
 	/* The encoder writes the product version in the parameter of Apus only, and not for a client. */
 	if (first.vendor != APUS_WIRE_VENDOR || first.client)
 		first.product = 0;
+	/* It writes no properties either, in which other vendors name their process. */
+	if (first.vendor != APUS_WIRE_VENDOR) {
+		require(strnlen(first.program, sizeof(first.program)) < sizeof(first.program));
+		require(strnlen(first.host, sizeof(first.host)) < sizeof(first.host));
+		first.process_id = 0;
+		memset(first.program, 0, sizeof(first.program));
+		memset(first.host, 0, sizeof(first.host));
+	}
 	first.user_data_bytes = apus_wire_participant_record_data(&first).bytes;
 	first.metatraffic_unicast.skipped_count = 0;
 	first.metatraffic_multicast.skipped_count = 0;

@@ -293,7 +293,7 @@ def test_an_endpoint_that_has_left_is_explained(rig):
     for topic, words, text in (("A", ("--qos", "durability=transient_local"), "it differed in durability"),
                                ("B", ("--type", "Blob"), "it had another type")):
         sub = rig.start("sub", topic, *words)
-        pub = rig.start("pub", topic, "--wait-matched", 1, "--timeout", 3).says("does not match")
+        pub = rig.start("pub", topic, "--type", "ShapeType", "--wait-matched", 1, "--timeout", 3).says("does not match")
         sub.stop()
         # On a loaded machine the reader can outlast the timeout; the message then names it.
         err = pub.wait(1).err

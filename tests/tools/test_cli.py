@@ -69,7 +69,8 @@ def usage():
     refused(["fly"], 2, "fly: no such command")
     refused(["pup", "Square"], 2, "did you mean pub?")
     refused(["sub"], 2, "a topic is wanted")
-    refused(["sub", "A", "B"], 2, "B: one topic is wanted")
+    refused(["sub", "A", "B", "--resume", "position"], 2, "--resume needs one topic")
+    refused(["sub", "A*", "--qos", "deadline=1s"], 2, "patterns take only")
     refused(["sub", ""], 2, "0 bytes; 1 to 255")
     refused(["sub", "T" * 256], 2, "256 bytes")
     refused(["ls", "Square"], 2, "Square")
@@ -114,7 +115,7 @@ def samples():
         refused(["pub", "Square", S, text], 2, "sample 2: ", *named)
         refused(["pub", "Square"], 2, "stdin, line 3: ", *named, stdin=f"{S}\n\n{text}\n")
 
-    bad('{"color":"RED","x":1,"y":2}', "shapesize: missing")
+    bad('{"color":"RED","x":1,"y":2,"shapsize":3}', "shapsize: no such member")
     bad('{"color":"RED","x":1,"y":2,"shapesize":3,"z":4}', "z: no such member")
     bad('{"color":"RED","x":"one","y":2,"shapesize":3}', "x: ")
     bad('{"color":"RED","x":2147483648,"y":2,"shapesize":3}', "x: 2147483648 out of range for int32")

@@ -59,6 +59,12 @@ static void free_origin(void *origin)
 	free(o);
 }
 
+void origins_remove(void **tree, struct recorded_origin *origin)
+{
+	tdelete(origin, tree, compare_guids);
+	free_origin(origin);
+}
+
 void origins_free(void *tree)
 {
 	tdestroy(tree, free_origin);

@@ -15,7 +15,8 @@ struct recorded_origin {
 	struct source *channel; /**< a stream is recorded under it, and `missed` counts for it */
 	const struct source *sender; /**< of the highest change */
 	int64_t last_seq;
-	uint64_t missed; /**< the changes in the gaps that are losses */
+	uint32_t user_count; /**< sources that point to it */
+	uint64_t missed;     /**< the changes in the gaps that are losses */
 	struct apus_ranges had, lost;
 };
 
@@ -25,6 +26,8 @@ struct recorded_origin *origins_find(void **tree, const struct apus_guid *guid);
 void origin_advance(struct recorded_origin *origin, int64_t seq, bool is_loss);
 /** Notes an earlier change. Returns false if the recorder has had it. */
 bool origin_fill(struct recorded_origin *origin, int64_t seq);
+/** Removes and frees an origin. */
+void origins_remove(void **tree, struct recorded_origin *origin);
 void origins_free(void *tree);
 
 #endif

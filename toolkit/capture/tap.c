@@ -30,6 +30,9 @@
 #define HOLD_NS INT64_C(1000000000)
 /* The time that a Discovery Server may take to tell a writer of a new reader. */
 #define INTRODUCTION_NS INT64_C(3000000000)
+/* How long the last changes of a writer may follow its departure, and how long an expired writer may return. */
+#define LATE_NS   INT64_C(3000000000)
+#define RETURN_NS INT64_C(3600000000000)
 
 /* One raw reader. It stays after its writers have left, so that their successors match at once. */
 struct subscription {
@@ -39,6 +42,7 @@ struct subscription {
 	bool has_hash; /* with a filter, each version of a type has its own reader */
 	uint8_t hash[APUS_TYPE_HASH_BYTES];
 	bool has_unmarked;          /* under the lock */
+	uint64_t unmatched;         /* see count_unmatched(), of forgotten sources; likewise */
 	struct apus_filter *filter; /* the reader's, or NULL; under the lock */
 	/* The rest belongs to the polling thread. */
 	bool has_marked, has_held;
@@ -118,11 +122,20 @@ static uint8_t durability_for(const struct tap *t, const struct apus_qos *offere
 								: t->options->max_durability;
 }
 
+/* Interop: Cyclone DDS sends its history to reliable readers only. */
+static uint8_t reliability_for(const struct tap *t, const struct apus_qos *offered)
+{
+	return t->options->spares_writers && durability_for(t, offered) == APUS_VOLATILE
+		       ? APUS_BEST_EFFORT
+		       : offered->reliability;
+}
+
 /* Whether the library can merge a writer with the others of its publisher. */
 static bool is_ordered(const struct tap *t, const struct apus_qos *offered)
 {
 	return t->options->may_delay && offered->ordered_access &&
-	       offered->access_scope == APUS_SCOPE_GROUP && offered->reliability == APUS_RELIABLE;
+	       offered->access_scope == APUS_SCOPE_GROUP &&
+	       reliability_for(t, offered) == APUS_RELIABLE;
 }
 
 /* A reader for another version of the type may filter differently, or not at all. */
@@ -137,7 +150,7 @@ static bool serves(const struct tap *t, const struct subscription *sub, const st
 {
 	const struct apus_qos *a = &sub->publication.qos, *b = &s->publication.qos;
 
-	return filters_alike(t, sub, s) && a->reliability == b->reliability &&
+	return filters_alike(t, sub, s) && reliability_for(t, a) == reliability_for(t, b) &&
 	       a->ownership == b->ownership && durability_for(t, a) == durability_for(t, b) &&
 	       is_ordered(t, a) == is_ordered(t, b) &&
 	       publication_same_place(&sub->publication, &s->publication);
@@ -168,8 +181,10 @@ static struct subscription *subscription_for(struct tap *t, const struct source 
 
 static unsigned kind_of(const struct subscription *sub)
 {
-	return (sub->publication.qos.reliability == APUS_RELIABLE ? READER_RELIABLE : 0) |
-	       (sub->publication.qos.durability != APUS_VOLATILE ? READER_DURABLE : 0);
+	const struct apus_qos *offered = &sub->publication.qos;
+
+	return (reliability_for(sub->tap, offered) == APUS_RELIABLE ? READER_RELIABLE : 0) |
+	       (durability_for(sub->tap, offered) != APUS_VOLATILE ? READER_DURABLE : 0);
 }
 
 /* The kind of a new source's own reader, and those of the weaker readers that it matches. */
@@ -214,9 +229,10 @@ static void pass_on(struct source *s, const struct apus_raw_sample *sample)
 /* False if a store has brought this change of a live writer. */
 static bool is_new(struct tap *t, struct source *s, int64_t seq)
 {
-	struct recorded_origin *o = s->recorded =
-		s->recorded ? s->recorded : origins_find(&t->origins, &s->guid);
+	struct recorded_origin *o = s->recorded;
 
+	if (!o && (o = s->recorded = origins_find(&t->origins, &s->guid)))
+		o->user_count++;
 	if (!o || seq <= o->last_seq)
 		return !o || origin_fill(o, seq);
 	origin_advance(o, seq,
@@ -273,6 +289,7 @@ static void end_source(struct tap *t, struct source *s, const struct apus_graph_
 		return;
 	sequencer_flush(&s->sequencer);
 	s->ended = true;
+	s->forget_ns = session_deadline(event->change == APUS_GRAPH_EXPIRED ? RETURN_NS : LATE_NS);
 	if (t->handler->on_end)
 		t->handler->on_end(t->handler->user, s, event);
 }
@@ -336,6 +353,29 @@ static void on_graph_change(const struct apus_graph_event *event, void *user)
 	tap_wake(t);
 }
 
+bool tap_may_forget(const struct source *s, uint64_t consumed_count)
+{
+	return s->last_entry <= consumed_count && !s->has_stream && !s->sequencer.held &&
+	       session_now_ns() >= s->forget_ns;
+}
+
+/* The origin of a stored writer stays, since a store may bring its changes again. */
+static void release_origin(struct tap *t, const struct source *s)
+{
+	struct recorded_origin *o = s->recorded;
+
+	if (o->sender == s)
+		o->sender = NULL;
+	if (o->channel == s) {
+		s->home->unmatched += o->missed;
+		o->channel = NULL;
+		o->missed = 0;
+		apus_ranges_fini(&o->lost);
+	}
+	if (--o->user_count == 0 && s->publication.qos.durability < APUS_TRANSIENT)
+		origins_remove(&t->origins, o);
+}
+
 void tap_forget(struct tap *t, bool (*is_done)(void *user, struct source *source), void *user)
 {
 	for (struct source **link = &t->sources, *s; (s = *link);) {
@@ -345,6 +385,8 @@ void tap_forget(struct tap *t, bool (*is_done)(void *user, struct source *source
 		}
 		if (tap_find(t, &s->guid) == s)
 			tdelete(s, &t->by_guid, compare_guids);
+		if (s->recorded)
+			release_origin(t, s);
 		t->recent = NULL;
 		*link = s->next;
 		free_source(s);
@@ -411,7 +453,8 @@ static bool take_original(struct subscription *sub, struct source *s,
 		s->in_step_seq = id.seq;
 	s->number_offset = id.seq - sample->seq;
 	s->arrived_seq = id.seq;
-	if (sub->publication.qos.reliability != s->publication.qos.reliability)
+	if (reliability_for(sub->tap, &sub->publication.qos) !=
+	    reliability_for(sub->tap, &s->publication.qos))
 		return true;
 	/* A feed begins once any reader has matched. With overlapping partitions, that need not be its own. */
 	if (!s->carrier && sample->seq == 1)
@@ -516,7 +559,8 @@ static bool open_filter(struct tap *t, const struct source *s)
 	struct apus_filter *filter;
 	struct apus_filter_error error = {.reason = "its type is not known; pass --idl FILE"};
 
-	if (!o->filter)
+	if (!o->filter || (t->handler->is_unfiltered &&
+			   t->handler->is_unfiltered(t->handler->user, s->publication.topic)))
 		return false;
 	if (s->type && apus_filter_open(s->type, o->filter, o->parameters->items,
 					o->parameters->count, &filter, &error) == 0) {
@@ -571,6 +615,7 @@ static void subscribe(struct tap *t, const struct source *s)
 					sub->publication.type_name,
 					&qos,
 					&data,
+					.never_blocks = t->options->spares_writers,
 					.defers_acks = t->options->defers_acks,
 					.is_recorder = !t->handler->on_original};
 	int rc;
@@ -579,7 +624,7 @@ static void subscribe(struct tap *t, const struct source *s)
 		return;
 	sub->tried = true;
 	apus_qos_reader_default(&qos);
-	qos.reliability = offered->reliability;
+	qos.reliability = reliability_for(t, offered);
 	qos.durability = durability_for(t, offered);
 	qos.ownership = offered->ownership;
 	qos.latency_budget_ns = APUS_INFINITE_NS;
@@ -812,6 +857,9 @@ static uint64_t count_unmatched(struct tap *t, const char *topic)
 		if (s->recorded && s->recorded->channel == s &&
 		    (!topic || strcmp(topic, s->publication.topic) == 0))
 			missed += s->recorded->missed;
+	for (const struct subscription *sub = t->subscriptions; sub; sub = sub->next)
+		if (sub->unmatched && (!topic || strcmp(topic, sub->publication.topic) == 0))
+			missed += sub->unmatched;
 	tap_unlock(t);
 	return missed;
 }

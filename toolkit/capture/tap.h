@@ -43,6 +43,7 @@ struct source {
 	int64_t skipped_to;  /**< the writer has nothing between this change and the previous one */
 	void *user;          /**< the command's */
 	struct source *next; /**< all sources, the newest first */
+	uint64_t last_entry; /**< the command's: see tap_may_forget() */
 	int64_t number_offset; /**< a stream's number minus its writer's own, at the last change */
 	int64_t in_step_seq;   /**< the writer has not skipped ahead in front of this number */
 	int64_t arrived_seq; /**< the latest change that a reader has got, by its original number, */
@@ -51,6 +52,7 @@ struct source {
 	struct sequencer sequencer;
 	struct recorded_origin *recorded;
 	int64_t release_ns; /* monotonic: when the changes that the sequencer holds stop waiting */
+	int64_t forget_ns;  /* monotonic: until then, an ended source may still get changes */
 	struct source *next_pending;
 	struct subscription *home, *former_home;
 	struct subscription *carrier; /* has had the first change of a feed */
@@ -80,6 +82,8 @@ struct tap_handler {
 	 *  apus_feed_tag and with duplicates. NULL: on_sample gets each of them once. */
 	void (*on_original)(void *user, struct source *source, const struct apus_raw_sample *sample,
 			    unsigned tag);
+	/** May be NULL. True exempts a topic from the filter. Called as on_source. */
+	bool (*is_unfiltered)(void *user, const char *topic);
 };
 
 struct tap_options {
@@ -94,6 +98,8 @@ struct tap_options {
 	/** For the sake of order, on_sample may follow the acknowledgement of a writer's own reader, and the changes
 	 *  of an ordered publisher wait for each other. */
 	bool may_delay;
+	/** The readers are best effort. Those that fetch a history are reliable, and hold no Apus writer back. */
+	bool spares_writers;
 };
 
 /** What was missed on one topic. */
@@ -140,6 +146,9 @@ struct source *tap_sources(const struct tap *tap);
 struct source *tap_find(struct tap *tap, const struct apus_guid *writer);
 /** Frees the sources that have ended, are resolved, and that `is_done` names. Under the lock. */
 void tap_forget(struct tap *tap, bool (*is_done)(void *user, struct source *source), void *user);
+/** For `is_done` in a command that queues changes, and keeps the count up to a source's latest one in
+ *  `last_entry`: whether the queue is past that one, and no further change is to be expected. */
+bool tap_may_forget(const struct source *source, uint64_t consumed_count);
 
 /** The losses of a topic, or of all topics if it is NULL. The thread of tap_poll() only. */
 struct tap_losses tap_losses(struct tap *tap, const char *topic);

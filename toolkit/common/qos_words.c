@@ -33,6 +33,7 @@ int qos_words_parse_for(struct qos_words *words, const struct apus_profiles *pro
 		memcpy(error_out->reason, error.reason, sizeof(error.reason));
 		return given;
 	}
+	words->given |= (unsigned)(inherited | given);
 	words->history_given |= (inherited | given) >> APUS_POLICY_HISTORY & 1;
 	return 0;
 }

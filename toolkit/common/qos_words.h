@@ -23,7 +23,13 @@ struct qos_words {
 	struct apus_qos qos;
 	bool history_given; /**< a word has set the history */
 	struct apus_qos_names names;
+	unsigned given; /**< the bit 1 << P for each policy P that a word or a profile has set */
 };
+
+static inline bool qos_words_gives(const struct qos_words *words, enum apus_policy policy)
+{
+	return words->given >> policy & 1;
+}
 
 /** Where and why words were refused. */
 struct qos_error {

@@ -26,6 +26,8 @@
 #define ESCAPED       "\001\001"
 #define ESCAPE_JSON   "\\u0001"
 #define BIG_DIGITS    19
+/* A type can hold itself through an external member. */
+#define FILL_DEPTH_MAX 128
 
 /* State of one parse. `path` names the value being read ("in.v[2].p"), for messages. */
 struct reader {
@@ -536,39 +538,72 @@ static int refuse_extra_members(struct reader *r, const struct apus_type *type, 
 	return 0;
 }
 
-/* A member's value, in the object or, where it is held by pointer, in the arena. */
+/* The place of a member's value: in the object or, where it is held by pointer, in the arena. NULL if that is full. */
+static void *place_member(struct reader *r, const struct apus_member *m, uint8_t *object)
+{
+	void *slot = object + m->offset_bytes, *held;
+
+	if ((!m->optional && !m->external) || json_is_open_string(m->type))
+		return slot;
+	held = arena_take(r, m->type->size_bytes, m->type->align_bytes);
+	if (held)
+		*(void **)slot = memset(held, 0, m->type->size_bytes);
+	return held;
+}
+
 static int read_member(struct reader *r, const struct apus_member *m, const json_t *json,
 		       uint8_t *object, bool key_only, int depth)
 {
-	void *value = object + m->offset_bytes;
+	void *value = place_member(r, m, object);
 
-	if ((m->optional || m->external) && !json_is_open_string(m->type)) {
-		void *held = arena_take(r, m->type->size_bytes, m->type->align_bytes);
-
-		if (!held)
-			return APUS_ELIMIT;
-		memset(held, 0, m->type->size_bytes);
-		*(void **)value = held;
-		value = held;
-	}
-	return read_value(r, m->type, json, value, key_only, depth + 1);
+	return value ? read_value(r, m->type, json, value, key_only, depth + 1) : APUS_ELIMIT;
 }
 
-/* Gives a member, which is zero so far, its default or those of its parts. */
-static void fill_member(const struct apus_member *m, uint8_t *parent)
-{
-	bool is_array = m->type->kind == APUS_KIND_ARRAY;
-	const struct apus_type *part = is_array ? m->type->element : m->type;
-	uint8_t *value = parent + m->offset_bytes;
+static int fill_member(struct reader *r, const struct apus_member *m, uint8_t *parent, int depth);
 
-	if (m->optional || m->external)
-		return;
-	if (m->default_value)
-		memcpy(value, m->default_value, m->type->size_bytes);
-	else if (part->kind == APUS_KIND_STRUCT)
-		for (size_t i = 0; i < (is_array ? m->type->bound : 1); i++)
-			for (uint32_t j = 0; j < part->member_count; j++)
-				fill_member(&part->members[j], value + i * part->size_bytes);
+/* Gives a value, which is zero so far, its default (XTypes 1.3 §7.2.2.4.4.4.7). */
+static int fill_value(struct reader *r, const struct apus_type *type, uint8_t *value, int depth)
+{
+	const struct apus_member *selected;
+	int rc = 0;
+
+	if (depth > FILL_DEPTH_MAX)
+		return refuse(r, "missing, and its default has no end");
+	switch (type->kind) {
+	case APUS_KIND_ENUM: /* little-endian */
+		memcpy(value, &type->labels[type->default_label].value, type->size_bytes);
+		return 0;
+	case APUS_KIND_ARRAY:
+		for (size_t i = 0; i < type->bound && type->element->kind >= APUS_KIND_ENUM && !rc;
+		     i++)
+			rc = fill_value(r, type->element, value + i * type->element->size_bytes,
+					depth + 1);
+		return rc;
+	case APUS_KIND_STRUCT:
+		for (uint32_t i = 0; i < type->member_count && !rc; i++)
+			rc = fill_member(r, &type->members[i], value, depth);
+		return rc;
+	case APUS_KIND_UNION:
+		rc = fill_value(r, type->element, value, depth + 1);
+		selected = json_select_case(type, json_load_integer(type->element, value));
+		return rc || !selected ? rc : fill_member(r, selected, value, depth);
+	default: return 0;
+	}
+}
+
+static int fill_member(struct reader *r, const struct apus_member *m, uint8_t *parent, int depth)
+{
+	void *value;
+
+	if (m->optional)
+		return 0;
+	value = place_member(r, m, parent);
+	if (!value)
+		return APUS_ELIMIT;
+	if (!m->default_value)
+		return fill_value(r, m->type, value, depth + 1);
+	memcpy(value, m->default_value, m->type->size_bytes);
+	return 0;
 }
 
 static int read_struct(struct reader *r, const struct apus_type *type, const json_t *json,
@@ -587,12 +622,11 @@ static int read_struct(struct reader *r, const struct apus_type *type, const jso
 
 		if ((keys && !m->key) || (m->optional && (!item || json_is_null(item))))
 			continue;
-		if (!item && r->fills) {
-			fill_member(m, value);
-			continue;
-		}
 		before = push_member(r, m->name);
-		rc = item ? read_member(r, m, item, value, keys, depth) : refuse(r, "missing");
+		if (item)
+			rc = read_member(r, m, item, value, keys, depth);
+		else
+			rc = r->fills ? fill_member(r, m, value, depth) : refuse(r, "missing");
 		path_pop(r, before);
 	}
 	return rc;

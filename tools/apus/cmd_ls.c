@@ -12,11 +12,15 @@
 #include <string.h>
 #include <time.h>
 
+#include <apus/raw.h>
+
 #include "tools/apus/commands.h"
 #include "toolkit/common/guid.h"
 #include "tools/apus/host_routes.h"
 #include "toolkit/json/emit.h"
 #include "tools/apus/listing.h"
+#include "tools/apus/offer.h"
+#include "toolkit/common/display.h"
 #include "toolkit/common/qos_words.h"
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
@@ -25,12 +29,13 @@
 
 /* How long others may take to tell a type, and the longest text of one. */
 #define LOOKUP_NS INT64_C(2000000000)
-#define IDL_BYTES ((size_t)256 * 1024)
+#define IDL_BYTES ((size_t)4 << 20)
 #define QOS_BYTES (QOS_PARTITIONS_MAX * 256 + 1024)
 
 struct values {
 	struct session_options session;
 	int64_t wait_ns;
+	const char *idl_topic;
 	bool json, types, routes;
 };
 
@@ -42,6 +47,8 @@ static const struct option options[] = {
 	 offsetof(struct values, wait_ns), 0, 0},
 	{"types", NULL, "fetch the type of each topic, and print it as IDL", OPTION_FLAG, 0,
 	 offsetof(struct values, types), 0, 0},
+	{"idl-of", "TOPIC", "print only this topic's type, as an IDL file", OPTION_TEXT, 0,
+	 offsetof(struct values, idl_topic), 0, 0},
 	{"routes", NULL, "show where the data of each match goes, and why", OPTION_FLAG, 0,
 	 offsetof(struct values, routes), 0, 0},
 	{"json", NULL, "one JSON object a line", OPTION_FLAG, 0, offsetof(struct values, json), 0,
@@ -87,10 +94,12 @@ static void json_participant(const struct listed_participant *listed)
 	json_guid("guid", &p->guid);
 	emit_text("name", p->name);
 	emit_text("vendor", p->vendor);
-	if (listed->process_id) {
+	if (listed->process_id || *listed->program)
 		emit_text("program", listed->program);
+	if (listed->process_id)
 		emit_uint("pid", listed->process_id);
-	}
+	if (*listed->host)
+		emit_text("host", listed->host);
 	emit_text("lease", duration_to_text(p->lease_ns, lease));
 	emit_bool("local", p->local);
 	emit_text("known", known_words[p->known]);
@@ -226,11 +235,14 @@ static void text_participant(const struct listed_participant *listed)
 		fputs("  ", stdout);
 		text_coloured(INK_STRONG, p->name);
 	}
-	if (listed->process_id) {
-		fputs("  ", stdout);
-		print_escaped(stdout, listed->program);
+	if (listed->process_id || *listed->program)
+		fputs(*listed->program ? "  " : " ", stdout);
+	print_escaped(stdout, listed->program);
+	if (listed->process_id)
 		printf(" (pid %u)", listed->process_id);
-	}
+	if (*listed->host)
+		fputs(" on ", stdout);
+	print_escaped(stdout, listed->host);
 	printf("  lease %s%s\n", duration_to_text(p->lease_ns, lease),
 	       p->local ? "  (this command)" : known_texts[p->known]);
 	text_locators(p->locators, p->locator_count);
@@ -481,6 +493,56 @@ static int list(struct session *session, const struct values *values)
 	return rc;
 }
 
+/* ---- one type as a file ------------------------------------------------------------------------- */
+
+static int print_idl(const struct apus_type *type, const char *wire_name)
+{
+	char *idl = malloc(IDL_BYTES), name[1024];
+	int rc = idl ? apus_type_to_idl(type, idl, IDL_BYTES) : APUS_ENOMEM;
+
+	if (rc >= 0)
+		rc = apus_type_idl_name(type, name, sizeof(name));
+	if (rc >= 0)
+		printf("// The topic's type is %s.\n%s", name, idl);
+	free(idl);
+	if (rc < 0)
+		return complain_failed("cannot write type %s as IDL: %s", shown(wire_name),
+				       apus_strerror(rc));
+	if (strcmp(name, wire_name) != 0)
+		complain("warning: the type is %s in the file, and %s on the wire; use --type-name",
+			 name, shown(wire_name));
+	return EXIT_DONE;
+}
+
+/* A writer's type describes the samples, so a reader's only stands in for it. */
+static int list_idl(struct session *session, const struct values *values)
+{
+	const int64_t end_ns = session_deadline(values->wait_ns);
+	const char *topic = values->idl_topic;
+	const struct apus_type *type;
+	struct offer offer, of_reader;
+	int rc;
+
+	while (!(offer = offer_find(session->participant, topic, true)).has_own &&
+	       session_now_ns() < end_ns)
+		if (session_wait(session, -1, session_deadline(LOOKUP_NS / 100)) == SESSION_STOPPED)
+			return EXIT_TIMED_OUT;
+	of_reader = offer_find(session->participant, topic, false);
+	if (!offer.is_found && (of_reader.is_found || !offer.has_other))
+		offer = of_reader;
+	if (!offer.is_found && offer.has_other)
+		return complain_failed("no endpoint of topic %s announces its type %s", topic,
+				       shown(offer.type_name));
+	if (!offer.is_found) {
+		complain("topic %s has no writer or reader; see `apus ls`, or raise --wait", topic);
+		return EXIT_TIMED_OUT;
+	}
+	rc = offer_fetch(session->participant, &offer, &type);
+	return rc == 0 ? print_idl(type, offer.type_name)
+		       : complain_failed("cannot get type %s of topic %s: %s",
+					 shown(offer.type_name), topic, apus_strerror(rc));
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	static struct values values = {.wait_ns = 1000000000};
@@ -496,19 +558,24 @@ static int run(const struct command *command, int argc, char **argv)
 		return complain("%s: `apus ls` takes no further word", argv[0]);
 	if (values.session.ros && (values.types || values.routes))
 		return complain("--types and --routes do not go with --ros");
+	if (values.idl_topic &&
+	    (values.session.ros || values.types || values.routes || values.json))
+		return complain("--idl-of does not go with --ros, --types, --routes or --json");
 	rc = session_open(&session, &values.session, "apus ls");
 	if (rc != EXIT_DONE)
 		return rc;
 	session_report(&session, &values.session);
-	rc = values.session.ros ? ros_list(&session, values.wait_ns, values.json)
-				: list(&session, &values);
+	if (values.session.ros)
+		rc = ros_list(&session, values.wait_ns, values.json);
+	else
+		rc = values.idl_topic ? list_idl(&session, &values) : list(&session, &values);
 	session_close(&session);
 	return rc;
 }
 
 const struct command cmd_ls = {
 	"ls",
-	"[--domain N] [--wait S] [--types] [--routes] [--json]",
+	"[--domain N] [--wait S] [--types] [--routes] [--json] [--idl-of TOPIC]",
 	"List participants, topics and endpoints, and why endpoints do not match.",
 	"With --json, \"kind\" is participant, topic, writer, reader, mismatch, route or type; a mismatch names\n"
 	"the first policy that differs. --routes shows the addresses that this host chooses with these\n"

@@ -3,8 +3,12 @@
  * `apus pub`: writes samples given as JSON, then disposes and unregisters what it is told to, and stays
  * until reliable readers have acknowledged everything.
  *
- * All words are checked before the domain is joined: a mistake sends nothing. Only lines of stdin are
+ * All words are checked before the first write: a mistake sends nothing. Only lines of stdin are
  * checked as they come.
+ *
+ * Without a type in the options, the command takes the one that a reader offers. It cannot simply wait
+ * for a reader, because recorders and `apus sub` wait for a writer. So it starts with ShapeType unless
+ * its first sample rules that out, and changes the type while it has no match and has written nothing.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -21,6 +25,8 @@
 #include "toolkit/common/endpoint.h"
 #include "toolkit/json/json.h"
 #include "tools/apus/lines.h"
+#include "tools/apus/offer.h"
+#include "toolkit/common/display.h"
 #include "tools/apus/unmatched.h"
 #include "toolkit/common/losses.h"
 #include "toolkit/common/session.h"
@@ -34,6 +40,9 @@
 #define SLICE_NS (NS_PER_SEC / 20)
 /* A longer wait is told of. */
 #define SILENCE_NS (2 * NS_PER_SEC)
+
+/* How long discovery may take to find a reader's type. */
+#define OFFER_NS NS_PER_SEC
 
 /** A publisher further behind its rate than this does not catch up: it was stopped, not slow. */
 #define LAG_NS_MAX NS_PER_SEC
@@ -52,7 +61,7 @@ struct values {
 	OPTION_ROW(name, argument, help, kind, tag, offsetof(struct values, field), min, max)
 
 static const struct option options[] = {
-	OPTION("type", "NAME", "type of the topic (default ShapeType, or the only one in FILE)",
+	OPTION("type", "NAME", "type of the topic (default: see below, or the only one in FILE)",
 	       OPTION_TEXT, 0, type.name, 0, 0),
 	OPTION("idl", "FILE", "IDL file that declares the type", OPTION_TEXT, 0, type.idl, 0, 0),
 	ENDPOINT_INCLUDE_OPTION(offsetof(struct values, type)),
@@ -92,7 +101,11 @@ static const struct option options[] = {
 /* One run. */
 struct publisher {
 	const struct values *values;
+	const char *topic;
+	const struct qos_words *words;
 	const struct apus_type *type;
+	char offered_name[256];    /* of the type, if another endpoint has offered it */
+	struct apus_guid declined; /* the last endpoint whose offer was of no use */
 	const struct apus_member *increment, *number; /* NULL = none */
 	char **samples;                               /* JSON texts of the command line */
 	int sample_count;
@@ -109,20 +122,29 @@ struct publisher {
 
 /* ---- samples ------------------------------------------------------------------------------------ */
 
+static bool is_unnamed(const struct publisher *p)
+{
+	const struct type_choice *type = &p->values->type;
+
+	return !type->idl && !type->name && !type->wire_name && !p->values->session.ros;
+}
+
+/* A member that a sample leaves out takes its default. A key must be whole. */
 static int parse(struct publisher *p, const char *where, int64_t number, const char *text,
 		 bool key_only)
 {
-	const struct type_choice *type = &p->values->type;
-	const char *hint =
-		type->idl || type->name || p->values->session.ros
-			? ""
-			: " (the default type is ShapeType; choose another with --idl FILE and --type NAME)";
-	char reason[REASON_BYTES];
-	int rc = p->values->session.ros ? json_to_sample_filling(p->type, text, p->sample,
-								 &p->arena, reason, sizeof(reason))
-					: json_to_sample_growing(p->type, text, key_only, p->sample,
-								 &p->arena, reason, sizeof(reason));
+	char reason[REASON_BYTES], hint[REASON_BYTES] = "";
+	int rc = key_only && !p->values->session.ros
+			 ? json_to_sample_growing(p->type, text, true, p->sample, &p->arena, reason,
+						  sizeof(reason))
+			 : json_to_sample_filling(p->type, text, p->sample, &p->arena, reason,
+						  sizeof(reason));
 
+	if (rc < 0 && is_unnamed(p))
+		snprintf(hint, sizeof(hint),
+			 " (%s %s; choose another with --idl FILE and --type NAME)",
+			 *p->offered_name ? "the topic's type is" : "the default type is",
+			 *p->offered_name ? shown(p->offered_name) : "ShapeType");
 	if (rc >= 0)
 		return EXIT_DONE;
 	if (number)
@@ -177,15 +199,22 @@ static int find_integer(const struct publisher *p, const char *option, const cha
 	return complain("--%s %s: %s has no such field", option, name, p->type->name);
 }
 
+static int check_increment(const struct publisher *p)
+{
+	return p->values->increment && p->sample_count == 0
+		       ? complain("--increment %s: only samples on the command line are repeated",
+				  p->values->increment)
+		       : EXIT_DONE;
+}
+
 /* Everything the command line holds, before anything is sent. */
 static int check_words(struct publisher *p)
 {
 	const struct option_list *endings = &p->values->endings;
 	int rc = find_integer(p, "increment", p->values->increment, &p->increment);
 
-	if (p->values->increment && p->sample_count == 0 && rc == EXIT_DONE)
-		return complain("--increment %s: only samples on the command line are repeated",
-				p->values->increment);
+	if (rc == EXIT_DONE)
+		rc = check_increment(p);
 	if (rc == EXIT_DONE)
 		rc = find_integer(p, "number", p->values->number, &p->number);
 	for (int i = 0; i < p->sample_count && rc == EXIT_DONE; i++)
@@ -195,6 +224,131 @@ static int check_words(struct publisher *p)
 	for (uint32_t i = 0; i < endings->count && rc == EXIT_DONE; i++)
 		rc = parse(p, endings->tags[i] == 'd' ? "--dispose" : "--unregister", 0,
 			   endings->items[i], true);
+	return rc;
+}
+
+/* ---- the type ----------------------------------------------------------------------------------- */
+
+static int set_type(struct publisher *p, const struct apus_type *type)
+{
+	free(p->sample);
+	p->type = type;
+	p->sample = calloc(1, type->size_bytes);
+	return p->sample ? EXIT_DONE : complain_failed("no memory");
+}
+
+/* How well a sample fits a type. No type helps a text that is not JSON. */
+enum fit { FIT_NO_JSON, FIT_NONE, FIT_WITH_DEFAULTS, FIT_WHOLE };
+
+static enum fit fit_of(struct publisher *p, const struct apus_type *type, const char *text)
+{
+	void *sample = calloc(1, type->size_bytes);
+	char reason[REASON_BYTES] = "";
+	enum fit fit = FIT_NONE;
+
+	if (sample && json_to_sample_growing(type, text, false, sample, &p->arena, reason,
+					     sizeof(reason)) >= 0)
+		fit = FIT_WHOLE;
+	else if (sample &&
+		 json_to_sample_filling(type, text, sample, &p->arena, reason, sizeof(reason)) >= 0)
+		fit = FIT_WITH_DEFAULTS;
+	else if (strncmp(reason, "not JSON", strlen("not JSON")) == 0)
+		fit = FIT_NO_JSON;
+	free(sample);
+	return fit;
+}
+
+static bool needs_offer(struct publisher *p, const char *text)
+{
+	enum fit fit;
+
+	if (!is_unnamed(p) || *p->offered_name)
+		return false;
+	fit = fit_of(p, p->type, text);
+	return fit == FIT_NONE || fit == FIT_WITH_DEFAULTS;
+}
+
+static int open_writer(struct publisher *p)
+{
+	const struct values *v = p->values;
+	struct apus_writer_options o = {.size = sizeof(o),
+					.type_name = *p->offered_name ? p->offered_name
+								      : v->type.wire_name,
+					.topic = p->topic,
+					.type = p->type,
+					.qos = &p->words->qos};
+	int rc;
+
+	if (p->writer)
+		apus_writer_destroy(p->writer);
+	p->writer = NULL;
+	if (!p->session.node) {
+		o.stream = v->stream;
+		o.stores = (uint32_t)v->stores;
+		o.waits_for_stores_only = v->stores_only;
+		rc = apus_writer_new(p->session.participant, &o, &p->writer);
+	} else if ((rc = apus_ros_publisher_new(p->session.node, &o, 0, &p->writer)) != 0) {
+		return (rc == APUS_EPERM ? complain_failed : complain)(
+			"cannot create the publisher: %s", apus_ros_error());
+	}
+	if (rc == 0 && v->rate_limit > 0)
+		rc = apus_writer_set_rate_limit(p->writer, (uint64_t)v->rate_limit);
+	return rc == 0 ? EXIT_DONE : endpoint_complain_create("writer", rc);
+}
+
+/* Takes the type that a reader or a writer of the topic offers, if any. With a text, only a type that it fits
+ * will do. Returns an exit code. */
+static int take_offer(struct publisher *p, bool of_writer, const char *text)
+{
+	const struct offer offer = offer_find(p->session.participant, p->topic, of_writer);
+	const struct apus_type *type;
+	bool is_new;
+	int rc;
+
+	if (!offer.is_found || memcmp(&offer.endpoint, &p->declined, sizeof(p->declined)) == 0)
+		return EXIT_DONE;
+	rc = offer_fetch(p->session.participant, &offer, &type);
+	if (rc != 0)
+		complain("warning: cannot get type %s of topic %s (%s); pass it with --idl FILE",
+			 shown(offer.type_name), p->topic, apus_strerror(rc));
+	if (rc != 0 || (text && fit_of(p, type, text) < FIT_WITH_DEFAULTS)) {
+		p->declined = offer.endpoint;
+		return EXIT_DONE;
+	}
+	snprintf(p->offered_name, sizeof(p->offered_name), "%s", offer.type_name);
+	is_new = type != p->type;
+	rc = set_type(p, type);
+	if (rc == EXIT_DONE && p->writer && is_new)
+		rc = check_words(p);
+	return rc == EXIT_DONE && p->writer && is_new ? open_writer(p) : rc;
+}
+
+/* Waits for the type of a first sample that is no whole ShapeType. Returns an exit code. */
+static int await_offer(struct publisher *p, const char *text)
+{
+	const bool has_no_choice = fit_of(p, p->type, text) == FIT_NONE;
+	const int64_t discovered_ns = session_deadline(OFFER_NS);
+	const int64_t end_ns = has_no_choice && p->values->wait_matched > 0 && !p->writer
+				       ? session_deadline(p->values->timeout_ns)
+				       : discovered_ns;
+	bool has_told = false;
+	int rc;
+
+	while ((rc = take_offer(p, false, NULL)) == EXIT_DONE && !*p->offered_name) {
+		if (session_now_ns() >= discovered_ns) {
+			rc = take_offer(p, true, has_no_choice ? NULL : text);
+			if (rc != EXIT_DONE || *p->offered_name || session_now_ns() >= end_ns ||
+			    offer_find(p->session.participant, p->topic, false).has_other)
+				break;
+			if (!has_told)
+				note("the sample is no ShapeType; waiting for a reader of %s that offers its type",
+				     p->topic);
+			has_told = true;
+		}
+		if (session_wait(&p->session, -1, session_deadline(SLICE_NS / 5)) ==
+		    SESSION_STOPPED)
+			return EXIT_TIMED_OUT;
+	}
 	return rc;
 }
 
@@ -308,6 +462,19 @@ static int write_words(struct publisher *p)
 	return rc;
 }
 
+static int await_readers(struct publisher *p);
+
+/* The first line shows whether ShapeType will do. */
+static int settle_type(struct publisher *p, const char *line)
+{
+	const struct apus_type *before = p->type;
+	int rc = needs_offer(p, line) ? await_offer(p, line) : EXIT_DONE;
+
+	if (rc == EXIT_DONE && is_unnamed(p))
+		rc = check_words(p);
+	return rc == EXIT_DONE && p->type != before ? await_readers(p) : rc;
+}
+
 static int write_stdin(struct publisher *p)
 {
 	struct lines lines = {.fd = STDIN_FILENO};
@@ -325,12 +492,16 @@ static int write_stdin(struct publisher *p)
 			rc = stopped(p);
 		else if (got == LINES_FAILED)
 			rc = EXIT_USAGE;
-		else
+		else if (p->written == 0)
+			rc = settle_type(p, line);
+		if (rc == EXIT_DONE)
 			rc = parse(p, "stdin, line", (int64_t)lines.number, line, false);
 		if (rc == EXIT_DONE)
 			rc = write_sample(p);
 	}
 	lines_fini(&lines);
+	if (rc == EXIT_DONE && p->written == 0 && p->values->endings.count)
+		rc = settle_type(p, p->values->endings.items[0]);
 	if (rc == EXIT_DONE && p->written < p->values->count)
 		complain(
 			"warning: stdin has ended after %lld of %lld samples; --count repeats only samples on the command line",
@@ -355,10 +526,29 @@ static int write_endings(struct publisher *p)
 
 /* ---- waiting ------------------------------------------------------------------------------------ */
 
+/* A reader that is only slow to match is no reason to change the type. */
+static bool is_refused_for_type(const struct publisher *p)
+{
+	const struct offer offer = offer_find(p->session.participant, p->topic, false);
+	const struct apus_guid own = apus_writer_guid(p->writer);
+	const int policy = offer.is_found ? apus_pair_mismatch(p->session.participant, &own,
+							       &offer.endpoint, NULL, 0)
+					  : APUS_POLICY_NONE;
+
+	return policy == APUS_POLICY_TYPE || policy == APUS_POLICY_TYPE_CONSISTENCY;
+}
+
 static int wait_matched(struct publisher *p, uint32_t count)
 {
-	const int rc = apus_writer_wait_matched(p->writer, count, SLICE_NS);
+	int rc = apus_writer_wait_matched(p->writer, count, SLICE_NS);
 
+	if (rc == APUS_ETIMEDOUT && is_unnamed(p) && !*p->offered_name &&
+	    apus_writer_matched(p->writer) == 0 && is_refused_for_type(p)) {
+		const int code = take_offer(p, false, p->sample_count ? p->samples[0] : NULL);
+
+		if (code != EXIT_DONE)
+			return code;
+	}
 	/* The end of a slice must not cut the wait for best-effort readers short. It is bounded by itself. */
 	return rc == 0 ? apus_writer_wait_discovered(p->writer, NS_PER_SEC) : rc;
 }
@@ -379,7 +569,8 @@ static int wait_stored(struct publisher *p, uint32_t count)
 	return rc == APUS_ENOENT && !p->values->stores && !p->values->stores_only ? 0 : rc;
 }
 
-/* Repeats a wait of the library in slices, so that signals are seen; complains when time is over. */
+/* Repeats a wait of the library in slices, so that signals are seen; complains when time is over.
+ * `wait` may also return an exit code, after a complaint of its own. */
 static int wait_for(struct publisher *p, int (*wait)(struct publisher *, uint32_t), uint32_t count,
 		    const char *what)
 {
@@ -402,7 +593,7 @@ static int wait_for(struct publisher *p, int (*wait)(struct publisher *, uint32_
 			 apus_writer_matched(p->writer));
 		return EXIT_TIMED_OUT;
 	}
-	return rc == 0 ? EXIT_DONE : complain_failed("%s: %s", what, apus_last_error(rc));
+	return rc >= 0 ? rc : complain_failed("%s: %s", what, apus_last_error(rc));
 }
 
 /* Everything is written: a signal only cuts the stay short. */
@@ -412,20 +603,30 @@ static void linger(struct publisher *p)
 		session_wait(&p->session, -1, session_deadline(p->values->linger_ns));
 }
 
+/* A reader that has offered its type is about to match, and expects the samples. */
+static int await_readers(struct publisher *p)
+{
+	const uint32_t wanted = (uint32_t)p->values->wait_matched;
+	int rc = EXIT_DONE;
+
+	if (wanted > 0)
+		rc = wait_for(p, wait_matched, wanted, "not enough matched readers");
+	else if (*p->offered_name && apus_writer_wait_matched(p->writer, 1, OFFER_NS) == 0)
+		(void)apus_writer_wait_discovered(p->writer, OFFER_NS);
+	if (rc == EXIT_TIMED_OUT && !p->session.stopped)
+		explain_unmatched(p->session.participant, apus_writer_topic(p->writer), p->writer,
+				  NULL, true);
+	p->next_ns = session_now_ns();
+	return rc;
+}
+
 static int publish(struct publisher *p, const struct apus_qos *qos)
 {
 	const bool reliable = qos->reliability == APUS_RELIABLE;
 	const char *unfinished = qos->durability >= APUS_TRANSIENT ? "not all samples stored"
 								   : "not all samples sent";
-	uint32_t wanted = (uint32_t)p->values->wait_matched;
-	int rc = EXIT_DONE;
+	int rc = await_readers(p);
 
-	if (wanted > 0)
-		rc = wait_for(p, wait_matched, wanted, "not enough matched readers");
-	if (rc == EXIT_TIMED_OUT && !p->session.stopped)
-		explain_unmatched(p->session.participant, apus_writer_topic(p->writer), p->writer,
-				  NULL, true);
-	p->next_ns = session_now_ns();
 	if (rc == EXIT_DONE)
 		rc = p->sample_count ? write_words(p) : write_stdin(p);
 	/* In a declared KEEP_LAST history, an unregister may replace the value that the store is to keep. */
@@ -437,7 +638,7 @@ static int publish(struct publisher *p, const struct apus_qos *qos)
 		rc = wait_for(p, wait_stored, 0, unfinished);
 	if (rc == EXIT_DONE && reliable && !p->values->stores_only)
 		rc = wait_for(p, wait_acked, 0, "not all samples acknowledged");
-	if (losses_check_writer(p->writer) != EXIT_DONE && rc == EXIT_DONE)
+	if (p->writer && losses_check_writer(p->writer) != EXIT_DONE && rc == EXIT_DONE)
 		rc = EXIT_FAILED;
 	if (rc == EXIT_DONE && apus_writer_matched(p->writer) == 0)
 		note("%lld samples written, but no reader is matched; --wait-matched 1 waits for one",
@@ -462,36 +663,29 @@ static void complete_qos(struct qos_words *words, const struct apus_qos *qos)
 		words->qos.history = APUS_KEEP_ALL;
 }
 
-static int open_and_publish(struct publisher *p, const char *topic, struct qos_words *words)
+static int open_and_publish(struct publisher *p, struct qos_words *words)
 {
-	const struct apus_qos actual =
-		endpoint_overridden(&p->values->session, topic, true, words->qos);
-	struct apus_writer_options o = {.size = sizeof(o),
-					.type_name = p->values->type.wire_name,
-					.topic = topic,
-					.type = p->type,
-					.qos = &words->qos};
-	int rc = session_open(&p->session, &p->values->session, "apus pub");
+	static struct session_options session;
+	const struct values *v = p->values;
+	const struct apus_qos actual = endpoint_overridden(&v->session, p->topic, true, words->qos);
+	const bool awaits_offer = p->sample_count && needs_offer(p, p->samples[0]);
+	/* With stdin, the members that the options name may be those of a reader's type. */
+	const bool checks_later = is_unnamed(p) && !p->sample_count;
+	int rc = awaits_offer ? EXIT_DONE : checks_later ? check_increment(p) : check_words(p);
 
+	session = v->session;
+	session.see_all = awaits_offer;
+	if (rc == EXIT_DONE)
+		rc = session_open(&p->session, &session, "apus pub");
 	if (rc != EXIT_DONE)
 		return rc;
 	complete_qos(words, &actual);
-	if (!p->session.node) {
-		o.stream = p->values->stream;
-		o.stores = (uint32_t)p->values->stores;
-		o.waits_for_stores_only = p->values->stores_only;
-		rc = apus_writer_new(p->session.participant, &o, &p->writer);
-	} else if ((rc = apus_ros_publisher_new(p->session.node, &o, 0, &p->writer)) != 0) {
-		session_close(&p->session);
-		return (rc == APUS_EPERM ? complain_failed : complain)(
-			"cannot create the publisher: %s", apus_ros_error());
-	}
-	if (rc == 0 && p->values->rate_limit > 0)
-		rc = apus_writer_set_rate_limit(p->writer, (uint64_t)p->values->rate_limit);
-	if (rc != 0) {
-		rc = endpoint_complain_create("writer", rc);
-	} else {
-		session_report(&p->session, &p->values->session);
+	if (awaits_offer && (rc = await_offer(p, p->samples[0])) == EXIT_DONE)
+		rc = check_words(p);
+	if (rc == EXIT_DONE)
+		rc = open_writer(p);
+	if (rc == EXIT_DONE) {
+		session_report(&p->session, &v->session);
 		rc = publish(p, &actual);
 	}
 	session_close(&p->session);
@@ -514,10 +708,11 @@ static int check_and_run(struct publisher *p, const char *topic)
 		p->type = endpoint_type(&p->values->type, true);
 	if (!p->type)
 		return EXIT_USAGE;
-	p->sample = calloc(1, p->type->size_bytes);
-	rc = p->sample ? check_words(p) : complain_failed("no memory");
+	p->topic = topic;
+	p->words = &words;
+	rc = set_type(p, p->type);
 	if (rc == EXIT_DONE)
-		rc = open_and_publish(p, topic, &words);
+		rc = open_and_publish(p, &words);
 	free(p->sample);
 	free(p->arena.at);
 	return rc;
@@ -557,6 +752,8 @@ const struct command cmd_pub = {
 	"TOPIC [OPTIONS] [JSON...]",
 	"Write samples into a topic.",
 	"Samples are JSON objects on the command line, else one a line on stdin.\n"
+	"A member that is left out takes its default. Without --type and --idl, the type is the one that\n"
+	"a reader of the topic offers, else that of another writer, else ShapeType.\n"
 	"Ends when all are written and, if reliable, acknowledged by all matched readers.\n"
 	"Fails if a reader dies or is given up before it has all samples, or if no store has\n"
 	"its TRANSIENT or PERSISTENT samples in the end.\n"

@@ -6,7 +6,6 @@
  * a burst costs few system calls.
  */
 #include <inttypes.h>
-#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +25,9 @@
 #include <apus/raw.h>
 
 #include "tools/apus/meter.h"
+#include "tools/apus/overview.h"
 #include "tools/apus/printer.h"
+#include "tools/apus/readers.h"
 #include "tools/apus/unmatched.h"
 #include "toolkit/common/bookmark.h"
 #include "toolkit/common/watch_file.h"
@@ -49,7 +50,7 @@ struct values {
 	struct type_choice type;
 	const char *qos, *filter, *resume, *since, *watch, *watch_member;
 	int64_t count, timeout_ns;
-	struct option_list msg_paths, partitions, parameters;
+	struct option_list msg_paths, partitions, parameters, excluded;
 	bool json, stats, rate, full;
 };
 
@@ -62,6 +63,7 @@ static const struct option options[] = {
 	OPTION("idl", "FILE", "IDL file that declares the type", OPTION_TEXT, type.idl, 0, 0),
 	ENDPOINT_INCLUDE_OPTION(offsetof(struct values, type)),
 	ENDPOINT_TYPE_NAME_OPTION(offsetof(struct values, type)),
+	OPTION("exclude", "PATTERN", "leave these topics out", OPTION_LIST, excluded, 0, 0),
 	OPTION("qos", "K=V,...", "QoS words, see below", OPTION_TEXT, qos, 0, 0),
 	OPTION("partition", "P", "read from this partition too", OPTION_LIST, partitions, 0, 0),
 	OPTION("filter", "EXPR", "take only samples that satisfy it", OPTION_TEXT, filter, 0, 0),
@@ -81,7 +83,8 @@ static const struct option options[] = {
 	OPTION("timeout", "S", "end after S seconds; 1 if --count is not reached", OPTION_SECONDS,
 	       timeout_ns, 0, 0),
 	OPTION("json", NULL, "one JSON object a line", OPTION_FLAG, json, 0, 0),
-	OPTION("rate", NULL, "print only rate and size, once a second", OPTION_FLAG, rate, 0, 0),
+	OPTION("rate", NULL, "print only rate, bandwidth and size, once a second", OPTION_FLAG,
+	       rate, 0, 0),
 	OPTION("full", NULL, "do not shorten long arrays and strings on a terminal", OPTION_FLAG,
 	       full, 0, 0),
 	OPTION("stats", NULL, "print the reader's counters on stderr at the end", OPTION_FLAG,
@@ -97,8 +100,10 @@ struct subscriber {
 	const char *topic;
 	const struct apus_type *type;
 	struct session session;
-	int64_t ros_deadline_ns;         /* the wait for a publisher counts against --timeout */
-	struct apus_reader *reader;      /* NULL while a filter or a guess waits for its type */
+	int64_t ros_deadline_ns; /* the wait for a publisher counts against --timeout */
+	struct readers readers;
+	struct apus_reader
+		*reader; /* the widest; NULL while a filter or a guess waits for its type */
 	struct apus_reader *placeholder; /* stands in for the reader meanwhile */
 	struct apus_graph_watch *watch;  /* signals writer_fd meanwhile */
 	int writer_fd;
@@ -127,16 +132,6 @@ static bool enough(const struct subscriber *s)
 static bool resumes(const struct subscriber *s)
 {
 	return s->values->resume || s->values->since;
-}
-
-/* A reader that has gone away, as `head` does, is not worth a message of its own; a full disk is. */
-static int complain_output(void)
-{
-	struct pollfd output = {STDOUT_FILENO, 0, 0};
-
-	if (poll(&output, 1, 0) == 1 && output.revents & POLLERR)
-		return EXIT_FAILED;
-	return complain_failed("cannot write to the standard output");
 }
 
 static void measure(struct subscriber *s, const struct apus_sample *sample)
@@ -174,52 +169,53 @@ static int64_t wake_time(const struct subscriber *s, int64_t deadline)
 static int note_position(struct subscriber *s)
 {
 	s->unsaved = 0;
-	return fflush(stdout) != 0 || ferror(stdout) ? complain_output()
+	return fflush(stdout) != 0 || ferror(stdout) ? printer_complain_output()
 						     : bookmark_note(&s->bookmark, s->reader);
 }
 
 /* A writer can write and dispose in one change. No later sample then shows the end of the instance. */
-static bool has_disposed(struct subscriber *s, const struct apus_sample_info *info)
+static bool has_disposed(struct apus_reader *reader, const struct apus_sample_info *info)
 {
 	struct apus_sample next;
 	int n;
 
 	if (!info->valid_data || info->instance_state != APUS_STATE_DISPOSED)
 		return false;
-	n = apus_read(s->reader, &next, 1, &(struct apus_select){.instance = info->instance});
+	n = apus_read(reader, &next, 1, &(struct apus_select){.instance = info->instance});
 	if (n > 0)
-		apus_return(s->reader, &next, 1);
+		apus_return(reader, &next, 1);
 	return n == 0 || n == APUS_ENOENT;
 }
 
-static void consume(struct subscriber *s, struct apus_sample *sample)
+static void consume(struct subscriber *s, struct apus_reader *reader, struct apus_sample *sample)
 {
 	if (s->values->rate)
 		measure(s, sample);
 	else
 		s->printed += printer_print(&s->printer, sample);
-	if (!s->values->rate && !enough(s) && has_disposed(s, &sample->info)) {
+	if (!s->values->rate && !enough(s) && has_disposed(reader, &sample->info)) {
 		printer_print_dispose(&s->printer, sample);
 		s->printed++;
 	}
-	apus_return(s->reader, sample, 1);
+	apus_return(reader, sample, 1);
 }
 
 /* Prints what is there, until the clock reads until_ns. One by one is in order of reception; a batch
  * comes instance by instance. */
 static int drain(struct subscriber *s, int64_t until_ns)
 {
+	struct apus_reader *reader;
 	struct apus_sample sample;
 
 	for (uint64_t taken = 1; s->reader && !enough(s); taken++) {
-		int n = apus_take(s->reader, &sample, 1, NULL);
+		int n = readers_take(&s->readers, &sample, &reader);
 
 		if (n < 0)
 			return complain_failed("cannot take: %s", apus_last_error(n));
 		s->is_behind = n > 0;
 		if (n == 0)
 			break;
-		consume(s, &sample);
+		consume(s, reader, &sample);
 		if (s->values->resume && ++s->unsaved == BURST && note_position(s) != EXIT_DONE)
 			return EXIT_FAILED;
 		if (taken % BURST == 0 &&
@@ -228,12 +224,13 @@ static int drain(struct subscriber *s, int64_t until_ns)
 	}
 	if (session_now_ns() >= wake_time(s, APUS_INFINITE_NS))
 		print_rate(s);
-	return fflush(stdout) != 0 || ferror(stdout) ? complain_output() : EXIT_DONE;
+	return fflush(stdout) != 0 || ferror(stdout) ? printer_complain_output() : EXIT_DONE;
 }
 
 static struct apus_qos actual_qos(const struct subscriber *s)
 {
-	return endpoint_overridden(&s->values->session, s->topic, false, s->words->qos);
+	return endpoint_overridden(&s->values->session, s->topic, false,
+				   readers_qos(&s->readers, readers_widest(&s->readers)));
 }
 
 /* Deals with the samples that arrived before the end and still wait. A reliable reader has acknowledged them,
@@ -243,19 +240,20 @@ static int drain_rest(struct subscriber *s)
 	const int64_t end_ns = session_now_ns();
 	const bool is_reliable = actual_qos(s).reliability == APUS_RELIABLE;
 	bool is_older = s->reader && !s->values->resume && (is_reliable || s->is_behind);
+	struct apus_reader *reader;
 	struct apus_sample sample;
 
 	while (is_older && !enough(s) && !ferror(stdout) &&
-	       apus_take(s->reader, &sample, 1, NULL) == 1) {
+	       readers_take(&s->readers, &sample, &reader) == 1) {
 		is_older = sample.info.reception_time_ns <= end_ns;
 		if (is_reliable) {
-			consume(s, &sample);
+			consume(s, reader, &sample);
 			continue;
 		}
 		s->unprinted += is_older && sample.info.valid_data;
-		apus_return(s->reader, &sample, 1);
+		apus_return(reader, &sample, 1);
 	}
-	return fflush(stdout) != 0 || ferror(stdout) ? complain_output() : EXIT_DONE;
+	return fflush(stdout) != 0 || ferror(stdout) ? printer_complain_output() : EXIT_DONE;
 }
 
 /* Saves the position behind the lines that have been written out. */
@@ -399,7 +397,7 @@ static int follow_writer(struct subscriber *s)
 	rc = type ? 0 : apus_type_lookup(s->session.participant, &other.guid, LOOKUP_NS, &type);
 	/* A reader of that name may hold samples of this writer, and would misread them. */
 	if (s->reader && (rc == 0 || strcmp(other.type_name, s->type->name) == 0)) {
-		apus_reader_destroy(s->reader);
+		readers_close(&s->readers);
 		s->reader = NULL;
 	}
 	if (rc != 0) {
@@ -442,11 +440,13 @@ static int receive(struct subscriber *s)
 
 		if (resumes(s) && s->reader && s->bookmark.due_ns < wake)
 			wake = s->bookmark.due_ns;
-		session_wait(&s->session, s->watch ? s->writer_fd : apus_reader_fd(s->reader),
+		session_wait(&s->session, s->watch ? s->writer_fd : readers_fd(&s->readers),
 			     until < wake ? until : wake);
 		/* A provisional reader prints nothing before its writer's type is checked. */
 		if (s->watch && s->reader)
 			rc = follow_writer(s);
+		if (rc == EXIT_DONE && !s->watch && readers_have_news(&s->readers) && s->reader)
+			rc = open_reader(s);
 		if (rc == EXIT_DONE)
 			rc = drain(s, s->list.path && until < wake ? until : wake);
 		watch_file_follow(&s->list, s->reader);
@@ -534,6 +534,10 @@ static int subscribe(struct subscriber *s)
 		explain_unmatched(s->session.participant,
 				  s->reader ? apus_reader_topic(s->reader) : s->topic, NULL,
 				  s->reader, is_short);
+	if (s->printed == 0 && matched > 0 && !qos_words_gives(s->words, APUS_POLICY_DURABILITY) &&
+	    readers_miss_history(&s->readers))
+		complain("a writer is durable, and may hold earlier samples; get them with --qos "
+			 "reliability=reliable,durability=transient_local");
 	if (s->values->stats && s->reader)
 		apus_visit_reader_stats(s->reader, print_stat, NULL);
 	rc = s->reader ? report_losses(s) : EXIT_DONE;
@@ -542,34 +546,42 @@ static int subscribe(struct subscriber *s)
 
 /* ---- setting up --------------------------------------------------------------------------------- */
 
-static int create_reader(struct subscriber *s, struct apus_reader_options options)
+static int create_reader(struct subscriber *s, struct apus_reader_options options,
+			 struct apus_reader **reader_out)
 {
 	const struct apus_watch_list list = {s->list.keys, s->list.count, s->values->watch_member};
 
 	if (s->session.node)
-		return apus_ros_subscription_new(s->session.node, &options, 0, &s->reader);
+		return apus_ros_subscription_new(s->session.node, &options, 0, reader_out);
 	options.data = s->watch ? &guessed : NULL;
 	options.watch = s->list.path ? &list : NULL;
 	options.resume = resumes(s) ? &s->bookmark.start : NULL;
-	return apus_reader_new(s->session.participant, &options, &s->reader);
+	return apus_reader_new(s->session.participant, &options, reader_out);
 }
 
-static int open_reader(struct subscriber *s)
+static int open_reader_of_kind(struct subscriber *s, enum reader_kind kind)
 {
+	const struct apus_qos qos = readers_qos(&s->readers, kind);
 	struct apus_filter_error error = {0, 0, ""};
 	const struct apus_reader_options options = {
 		.size = sizeof(options),
 		.type_name = s->values->type.wire_name,
 		.topic = s->topic,
 		.type = s->type,
-		.qos = &s->words->qos,
+		.qos = &qos,
+		.never_blocks = qos.reliability != s->words->qos.reliability,
 		.filter_expression = s->values->filter,
 		.filter_parameters = s->values->parameters.items,
 		.filter_parameter_count = s->values->parameters.count,
 		.filter_error = &error,
 	};
-	int rc = create_reader(s, options);
+	struct apus_reader *reader;
+	int rc = create_reader(s, options, &reader);
 
+	if (rc == 0) {
+		readers_add(&s->readers, kind, reader);
+		s->reader = s->readers.at[readers_widest(&s->readers)];
+	}
 	if (rc == APUS_EFILTER && s->list.path && !error.reason[0])
 		return watch_file_complain(&s->list, rc, "");
 	if (rc == 0)
@@ -584,6 +596,28 @@ static int open_reader(struct subscriber *s)
 	return endpoint_complain_create("reader", rc);
 }
 
+/* Opens the readers that the topic's writers need. */
+static int open_reader(struct subscriber *s)
+{
+	const unsigned missing = readers_missing(&s->readers);
+	int rc = EXIT_DONE;
+
+	for (unsigned kind = 0; kind < KIND_COUNT && rc == EXIT_DONE; kind++)
+		if (missing >> kind & 1)
+			rc = open_reader_of_kind(s, kind);
+	return rc;
+}
+
+/* A reader with a given type and QoS stays alone, since scripts count their matches. With --ros,
+ * follow_publishers() chooses the durability. */
+static bool follows_durability(const struct subscriber *s)
+{
+	const struct values *v = s->values;
+
+	return !qos_words_gives(s->words, APUS_POLICY_DURABILITY) && (!*v->qos || is_guess(s)) &&
+	       !resumes(s) && !v->watch && !v->rate && !s->session.node;
+}
+
 static int open_and_subscribe(struct subscriber *s)
 {
 	int rc = s->session.node ? EXIT_DONE
@@ -594,12 +628,16 @@ static int open_and_subscribe(struct subscriber *s)
 	if (s->filter_error.reason[0])
 		note("the filter does not fit %s (%s); a writer of %s is to tell its type",
 		     s->type->name, s->filter_error.reason, s->topic);
-	rc = is_guess(s) ? start_waiting(s) : open_reader(s);
+	rc = readers_init(&s->readers, s->session.participant, s->topic, s->words,
+			  follows_durability(s));
+	if (rc == EXIT_DONE)
+		rc = is_guess(s) ? start_waiting(s) : open_reader(s);
 	if (rc == EXIT_DONE) {
 		session_report(&s->session, &s->values->session);
 		rc = subscribe(s);
 	}
 	stop_waiting(s);
+	readers_fini(&s->readers);
 	return rc;
 }
 
@@ -696,6 +734,53 @@ static int check_and_run(struct subscriber *s)
 	return rc;
 }
 
+/* The option that needs a single topic, or NULL. */
+static const char *single_topic_option(const struct values *v)
+{
+	if (v->resume || v->since)
+		return v->resume ? "--resume" : "--since";
+	if (v->watch || v->stats)
+		return v->watch ? "--watch" : "--stats";
+	return v->type.wire_name ? "--type-name" : NULL;
+}
+
+/* Takes patterns, and a rate that needs no type. Returns an exit code, or -1 for one topic and a typed reader. */
+static int run_overview(struct values *v, char **topics, int count)
+{
+	static struct qos_words words;
+	const char *single = single_topic_option(v);
+	const bool is_one_topic =
+		count == 1 && !v->excluded.count && (single || !strpbrk(topics[0], "*?["));
+	char ros_name[APUS_ROS_NAME_BYTES], *ros_topics[] = {ros_name};
+	int rc = EXIT_DONE;
+
+	if (is_one_topic && (single || !v->rate || v->filter || v->type.name || v->type.idl))
+		return -1;
+	if (single)
+		return complain("%s needs one topic, and no pattern", single);
+	for (int i = 0; i < count && rc == EXIT_DONE; i++)
+		rc = endpoint_check_topic(topics[i]);
+	if (rc == EXIT_DONE)
+		rc = endpoint_qos(&v->session, is_one_topic ? topics[0] : NULL, v->qos,
+				  &v->partitions, false, &words);
+	if (rc != EXIT_DONE)
+		return rc;
+	if (!overview_takes_qos(&words))
+		return is_one_topic
+			       ? -1
+			       : complain("--qos %s: patterns take only reliability, partition "
+					  "and a durability up to transient_local",
+					  v->qos);
+	if (is_one_topic && v->session.ros && *topics[0] != '/') {
+		snprintf(ros_name, sizeof(ros_name), "/%s", topics[0]);
+		topics = ros_topics;
+	}
+	return overview_run(&(struct overview_options){
+		(const char *const *)topics, (size_t)count, is_one_topic, &v->excluded,
+		&v->parameters, &v->msg_paths, &v->session, &v->type, &words, v->filter, v->count,
+		v->timeout_ns, v->json, v->rate, v->full});
+}
+
 static int run(const struct command *command, int argc, char **argv)
 {
 	static struct values values = {.qos = "", .timeout_ns = APUS_INFINITE_NS};
@@ -710,14 +795,15 @@ static int run(const struct command *command, int argc, char **argv)
 		return complain("--ros takes its types from --msg-path, and others from --idl");
 	if (values.session.ros && resumes(&subscriber))
 		return complain("--ros: a store keeps no ROS 2 topics, so they cannot be resumed");
-	if (word_count == 0)
+	if (word_count == 0 && !values.rate)
 		return complain("a topic is wanted: apus sub %s", command->words);
-	if (word_count > 1)
-		return complain("%s: one topic is wanted, and no further word", argv[1]);
 	if (values.watch && values.session.ros)
 		return complain("--watch does not go with --ros; use --filter");
 	if (values.watch_member && !values.watch)
 		return complain("--watch-member %s: there is no --watch", values.watch_member);
+	rc = run_overview(&values, argv, word_count);
+	if (rc >= 0)
+		return rc;
 	subscriber.topic = argv[0];
 	subscriber.list.path = values.watch;
 	rc = values.watch ? watch_file_load(&subscriber.list) : EXIT_DONE;
@@ -731,11 +817,15 @@ static int run(const struct command *command, int argc, char **argv)
 
 const struct command cmd_sub = {
 	"sub",
-	"TOPIC [OPTIONS]",
-	"Print what arrives on a topic.",
+	"TOPIC|PATTERN... [OPTIONS]",
+	"Print what arrives on topics, or measure their rates.",
 	"With --json: {\"topic\",\"writer\",\"seq\",\"source_time\",\"state\",\"data\"}; source_time in\n"
 	"nanoseconds since 1970, state one of alive, disposed, no_writers. Without --count and\n"
 	"--timeout it runs until SIGINT or SIGTERM.\n\n"
+	"Several topics or shell patterns take the writers of all partitions and ownership kinds, and\n"
+	"each line names its topic. --rate needs no type, and without a topic it shows the whole domain.\n"
+	"The command also prints the history of durable writers, unless --qos names a durability, or\n"
+	"goes with --type or --idl on one topic.\n\n"
 	"Without --type and --idl, the command gets the type from a writer of the topic, and assumes\n"
 	"ShapeType until then. The reader is created once a writer is known, or after a\n"
 	"second without one. A filter that does not fit ShapeType waits for the writer.\n\n" ENDPOINT_QOS_HELP

@@ -64,6 +64,7 @@ static bool add_participant(const struct apus_participant_info *info, void *user
 	copy->info.locators = copy_texts(l, info->locators, info->locator_count);
 	copy->process_id = apus_participant_info_process(info, &copy->program);
 	copy->program = copy_text(l, copy->program);
+	copy->host = copy_text(l, apus_participant_info_host(info));
 	return !l->failed;
 }
 
@@ -164,6 +165,7 @@ void listing_fini(struct listing *l)
 		struct apus_participant_info *p = &l->participants[i].info;
 
 		free((char *)l->participants[i].program);
+		free((char *)l->participants[i].host);
 		free((char *)p->name);
 		free((char *)p->vendor);
 		free_texts(p->locators, p->locator_count);

@@ -7,8 +7,8 @@
 
 struct listed_participant {
 	struct apus_participant_info info;
-	const char *program;
-	uint32_t process_id; /**< 0: not announced */
+	const char *program, *host; /**< "": not announced */
+	uint32_t process_id;        /**< 0: not announced */
 };
 
 /** All participants and endpoints; endpoints sorted by topic, writers first, then as discovered. */

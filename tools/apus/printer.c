@@ -3,10 +3,14 @@
 #include "tools/apus/printer.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "toolkit/capture/publication.h"
+#include "toolkit/common/display.h"
 #include "toolkit/common/guid.h"
 #include "toolkit/common/terminal.h"
 
@@ -90,6 +94,8 @@ static void print_text(const struct printer *p, const struct apus_sample_info *i
 
 	fputs(ink(stdout, INK_DIM), stdout);
 	print_time(info->source_time_ns);
+	if (p->topic)
+		printf("%s  %s%s", plain, ink(stdout, INK_NAME), shown(p->topic));
 	printf("%s  %s%-10s%s  %s%s%s  %s%s #%" PRId64 "%s\n", plain,
 	       ink(stdout, info->valid_data ? INK_GOOD : INK_BAD), state_name(info), plain,
 	       ink(stdout, INK_STRONG), (const char *)p->json.at, plain, ink(stdout, INK_DIM),
@@ -122,4 +128,57 @@ void printer_print_dispose(struct printer *p, const struct apus_sample *sample)
 	info.valid_data = false;
 	if (to_json(p, sample, true) >= 0)
 		(p->as_json ? print_json : print_text)(p, &info);
+}
+
+/* Puts the value of `data`, and the key that follows it, into p->json. Returns false without memory. */
+static bool to_base64(struct printer *p, const struct apus_raw_sample *s)
+{
+	const size_t bytes = s->payload ? s->payload_bytes : s->key_hash ? APUS_KEY_HASH_BYTES : 0;
+	const size_t shown_count = p->shortens && bytes > 48 ? 48 : bytes;
+	char *text = base64_of(s->payload ? s->payload : s->key_hash, shown_count);
+	bool fits = text && (p->json.at || buffer_grow(&p->json));
+
+	while (fits && p->json.bytes < strlen(text) + 64)
+		fits = buffer_grow(&p->json);
+	if (fits)
+		snprintf((char *)p->json.at, p->json.bytes,
+			 p->as_json ? "null,\"%s\":\"%s%s\"" : "%s %s%s",
+			 s->payload ? "payload" : "key_hash", text, shown_count < bytes ? "…" : "");
+	free(text);
+	return fits;
+}
+
+void printer_print_raw(struct printer *p, const struct apus_type *type,
+		       const struct apus_raw_sample *s)
+{
+	struct apus_sample sample = {s->payload, s->payload_bytes};
+	bool has_text;
+
+	sample.info = (struct apus_sample_info){.writer = s->writer,
+						.seq = s->seq,
+						.source_time_ns = s->source_time_ns,
+						.instance_state = s->kind == APUS_UNREGISTER
+									  ? APUS_STATE_NO_WRITERS
+									  : APUS_STATE_DISPOSED,
+						.valid_data = s->payload && !s->key_only};
+	if (type && type != p->type && !printer_set_type(p, type))
+		type = p->type = NULL;
+	has_text = type && s->payload && to_json(p, &sample, s->key_only) >= 0;
+	sample.info.valid_data = s->kind == APUS_ALIVE;
+	if (has_text || to_base64(p, s)) {
+		(p->as_json ? print_json : print_text)(p, &sample.info);
+		return;
+	}
+	p->left_out++;
+	complain("sample %" PRId64 " is left out: no memory to print it", s->seq);
+}
+
+/* A reader that has gone away, as `head` does, is not worth a message of its own; a full disk is. */
+int printer_complain_output(void)
+{
+	struct pollfd output = {STDOUT_FILENO, 0, 0};
+
+	if (poll(&output, 1, 0) == 1 && output.revents & POLLERR)
+		return EXIT_FAILED;
+	return complain_failed("cannot write to the standard output");
 }

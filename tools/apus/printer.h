@@ -9,7 +9,7 @@
 #ifndef APUS_TOOLS_PRINTER_H
 #define APUS_TOOLS_PRINTER_H
 
-#include <apus/participant.h>
+#include <apus/raw.h>
 
 #include "toolkit/json/json.h"
 
@@ -20,6 +20,7 @@ struct printer {
 	char topic_json[TOPIC_JSON_BYTES]; /**< the topic's name as a JSON string */
 	bool as_json;
 	bool shortens;     /**< long arrays and strings */
+	const char *topic; /**< if not NULL, a line of text names it too */
 	uint64_t left_out; /**< samples that could not be printed */
 	/* Private. */
 	const struct apus_type *type;
@@ -38,5 +39,12 @@ void printer_fini(struct printer *printer);
 bool printer_print(struct printer *printer, const struct apus_sample *sample);
 /** Prints the second line of a sample that has also disposed of its instance. */
 void printer_print_dispose(struct printer *printer, const struct apus_sample *sample);
+/** Prints a change as its writer sent it. Without a type or a payload, `data` is null, and the payload or the
+ *  key hash follows in Base64. */
+void printer_print_raw(struct printer *printer, const struct apus_type *type,
+		       const struct apus_raw_sample *change);
+
+/** Complains that stdout cannot be written, unless its reader has left. Returns EXIT_FAILED. */
+int printer_complain_output(void);
 
 #endif

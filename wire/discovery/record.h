@@ -147,9 +147,11 @@ struct apus_wire_participant_record {
 	struct apus_wire_shm shm;   /**< APUS_PID_SHM of a participant of our vendor */
 	struct apus_wire_dead dead; /**< APUS_PID_DEAD, also in a Discovery Server's copy */
 	char name[APUS_WIRE_NAME_BYTES +
-		  1];        /**< PID_ENTITY_NAME, "" if absent; longer ones are cut */
-	uint32_t process_id; /**< APUS_PID_PROCESS of a participant of our vendor; 0 if absent */
+		  1]; /**< PID_ENTITY_NAME, "" if absent; longer ones are cut */
+	/** APUS_PID_PROCESS of a participant of our vendor, or a property of another vendor's; 0 if absent. */
+	uint32_t process_id;
 	char program[APUS_WIRE_PROGRAM_BYTES + 1]; /**< likewise; a longer name is cut */
+	char host[APUS_WIRE_PROGRAM_BYTES + 1];    /**< another vendor's property; never encoded */
 	char domain_tag[APUS_WIRE_NAME_BYTES + 1]; /**< "" if absent */
 	uint32_t user_data_bytes;                  /**< as announced; it can exceed what is kept */
 	uint8_t user_data[APUS_WIRE_PARTICIPANT_DATA_BYTES + 4]; /**< zeros follow the bytes */

@@ -90,7 +90,8 @@ struct participant_walk {
 	struct apus_guid guid;
 	/* The vendor, which says which of these counts, may come later in the list. */
 	uint32_t apus_product, cyclone_product, fastdds_product;
-	bool has_guid;
+	struct apus_wire_value properties;
+	bool has_guid, has_properties;
 	bool foreign; /* of a later protocol, or with a domain tag that cannot be ours */
 };
 
@@ -123,7 +124,56 @@ static void read_process(struct apus_wire_value value, struct apus_wire_particip
 	memcpy(record->program, name, strnlen(name, APUS_WIRE_PROGRAM_BYTES));
 }
 
-/* Likewise. */
+/* Returns 0 unless the text is a number that fits. */
+static uint32_t process_id_of(const char *text)
+{
+	uint64_t id = 0;
+
+	for (; *text >= '0' && *text <= '9' && id <= UINT32_MAX; text++)
+		id = 10 * id + (uint64_t)(*text - '0');
+	return *text || id > UINT32_MAX ? 0 : (uint32_t)id;
+}
+
+static void copy_name(char name_out[APUS_WIRE_PROGRAM_BYTES + 1], const char *text, size_t bytes)
+{
+	memset(name_out, 0, APUS_WIRE_PROGRAM_BYTES + 1);
+	memcpy(name_out, text, bytes < APUS_WIRE_PROGRAM_BYTES ? bytes : APUS_WIRE_PROGRAM_BYTES);
+}
+
+/* Interop: the names are those of Cyclone DDS, Fast DDS and Connext. Fast DDS appends ":ID" to the host. */
+static void read_process_property(const char *name, const char *text,
+				  struct apus_wire_participant_record *record)
+{
+	const char *slash = strrchr(text, '/'), *file = slash ? slash + 1 : text;
+
+	if (strcmp(name, "__Pid") == 0 || strcmp(name, "fastdds.physical_data.process") == 0 ||
+	    strcmp(name, "dds.sys_info.process_id") == 0)
+		record->process_id = process_id_of(text);
+	else if (strcmp(name, "__ProcessName") == 0 ||
+		 strcmp(name, "dds.sys_info.executable_filepath") == 0)
+		copy_name(record->program, file, strlen(file));
+	else if (strcmp(name, "__Hostname") == 0 ||
+		 strcmp(name, "fastdds.physical_data.host") == 0 ||
+		 strcmp(name, "dds.sys_info.hostname") == 0)
+		copy_name(record->host, text, strcspn(text, ":"));
+}
+
+/* The properties only inform people, so a list that is cut short is no error. */
+static void read_process_properties(struct apus_wire_value value,
+				    struct apus_wire_participant_record *record)
+{
+	for (uint32_t count = apus_wire_value_u32(&value); count > 0; count--) {
+		size_t bytes;
+		const char *name = apus_wire_value_string(&value, &bytes);
+		const char *text = apus_wire_value_string(&value, &bytes);
+
+		if (!name || !text)
+			return;
+		read_process_property(name, text, record);
+	}
+}
+
+/* Another vendor may mean something else by this parameter too. */
 static struct apus_wire_dead read_dead(struct apus_wire_value value)
 {
 	struct apus_wire_dead dead = {0};
@@ -192,7 +242,6 @@ static enum apus_wire_verdict participant_locator(struct apus_wire_participant_r
 		return apus_wire_record_locator(value, &record->metatraffic_unicast);
 	case APUS_PID_METATRAFFIC_MULTICAST_LOCATOR:
 		return apus_wire_record_locator(value, &record->metatraffic_multicast);
-	case APUS_PID_PROPERTY_LIST:
 	case APUS_PID_MANUAL_LIVELINESS_COUNT:
 	case APUS_PID_BUILTIN_ENDPOINT_QOS:
 	case APUS_PID_KEY_HASH: return APUS_WIRE_ACCEPT;
@@ -287,6 +336,10 @@ static enum apus_wire_verdict participant_param(void *context, uint16_t id,
 		return APUS_WIRE_ACCEPT;
 	case APUS_PID_FEATURES: record->features = read_features(*value); return APUS_WIRE_ACCEPT;
 	case APUS_PID_PROCESS: read_process(*value, record); return APUS_WIRE_ACCEPT;
+	case APUS_PID_PROPERTY_LIST:
+		walk->properties = *value;
+		walk->has_properties = true;
+		return APUS_WIRE_ACCEPT;
 	case APUS_PID_DEAD: record->dead = read_dead(*value); return APUS_WIRE_ACCEPT;
 	case APUS_PID_SHM: return read_shm(value, &record->shm);
 	default: return participant_locator(record, id, value);
@@ -314,6 +367,8 @@ enum apus_wire_verdict apus_wire_participant_decode(const uint8_t *payload, size
 		record_out->process_id = 0;
 		memset(record_out->program, 0, sizeof(record_out->program));
 	}
+	if (record_out->vendor != APUS_WIRE_VENDOR && context.has_properties)
+		read_process_properties(context.properties, record_out);
 	return context.foreign ? APUS_WIRE_SKIP : APUS_WIRE_ACCEPT;
 }
 

@@ -46,6 +46,8 @@ struct apus_participant {
 
 	/* By enum apus_store_counter. Only the caller of apus_store_set_counter() writes them. */
 	struct apus_counter store_counters[5], store_updates;
+	/* Likewise, by enum apus_recorder_counter. */
+	struct apus_counter recorder_counters[8], recorder_updates;
 
 	struct apus_budget budget;
 	/* The part of `budget` that the readers' arenas of values take. */

@@ -10,6 +10,7 @@
 #include "control/graph/visit.h"
 #include "dataplane/io/relay/relay.h"
 
+#include <apus/raw.h>
 #include <apus/store.h>
 
 #include <arpa/inet.h>
@@ -283,6 +284,19 @@ static const struct named store_counters[] = {
 	COUNTER(apus_participant, store_counters[APUS_STORE_DAMAGED], "store.damaged"),
 	COUNTER(apus_participant, store_counters[APUS_STORE_DIFFERENCES], "store.differences"),
 	COUNTER(apus_participant, store_counters[APUS_STORE_WAL_BYTES], "store.wal_bytes"),
+};
+
+static const struct named recorder_counters[] = {
+	COUNTER(apus_participant, recorder_counters[APUS_RECORDER_SAMPLES], "record.samples"),
+	COUNTER(apus_participant, recorder_counters[APUS_RECORDER_BYTES], "record.bytes"),
+	COUNTER(apus_participant, recorder_counters[APUS_RECORDER_MISSED], "record.missed"),
+	COUNTER(apus_participant, recorder_counters[APUS_RECORDER_WAITING_BYTES],
+		"record.waiting_bytes"),
+	COUNTER(apus_participant, recorder_counters[APUS_RECORDER_PARTS], "record.parts"),
+	COUNTER(apus_participant, recorder_counters[APUS_RECORDER_DELETED_PARTS],
+		"record.deleted_parts"),
+	COUNTER(apus_participant, recorder_counters[APUS_RECORDER_DISK_BYTES], "record.disk_bytes"),
+	COUNTER(apus_participant, recorder_counters[APUS_RECORDER_INCIDENTS], "record.incidents"),
 };
 
 static const struct named graph_counters[] = {
@@ -570,6 +584,17 @@ int apus_store_set_counter(struct apus_participant *participant, enum apus_store
 	return 0;
 }
 
+int apus_recorder_set_counter(struct apus_participant *participant,
+			      enum apus_recorder_counter counter, uint64_t value)
+{
+	if (!participant ||
+	    (size_t)counter >= sizeof(participant->recorder_counters) / sizeof(struct apus_counter))
+		return apus_fail_argument();
+	apus_counter_set(&participant->recorder_counters[counter], value);
+	apus_counter_add(&participant->recorder_updates, 1);
+	return 0;
+}
+
 /* Reports the largest value of each gauge. */
 static int report_peaks(const struct apus_participant *p, visit_fn *visit, void *user)
 {
@@ -637,6 +662,7 @@ int apus_visit_stats(struct apus_participant *participant,
 	one = p;
 	n += REPORT(memory_counters, &one, 1);
 	n += apus_counter_get(&p->store_updates) ? REPORT(store_counters, &one, 1) : 0;
+	n += apus_counter_get(&p->recorder_updates) ? REPORT(recorder_counters, &one, 1) : 0;
 	one = &p->shm_status->counters;
 	n += REPORT(shm_counters, &one, 1);
 	if (p->control->config.queue->kind == APUS_DP_QUEUE_WORKER) {

@@ -149,6 +149,8 @@ def qos_words(reliable, transient_local, depth, keep_all, exclusive, strength, e
     words = ["reliability=" + ("reliable" if reliable else "best_effort")]
     if transient_local:
         words.append("durability=transient_local")
+    elif not any(word.startswith("durability=") for word in extra):
+        words.append("durability=volatile")  # or `apus sub` follows the writer
     words.append("history=keep_all" if keep_all else f"history=keep_last:{depth}")
     if exclusive:
         words.append("ownership=exclusive")

@@ -391,6 +391,53 @@ static void test_version_decides_the_quirks(void **state)
 	}
 }
 
+static void begin_with_properties(uint16_t vendor, uint32_t count, const char *const *texts)
+{
+	begin(false);
+	raw_open(&list, APUS_PID_PROPERTY_LIST);
+	raw_u32(&list, count);
+	for (; *texts; texts++)
+		raw_string(&list, *texts);
+	raw_close(&list);
+	raw_open(&list, APUS_PID_VENDOR_ID);
+	raw_u8(&list, (uint8_t)(vendor >> 8));
+	raw_u8(&list, (uint8_t)vendor);
+	raw_close(&list);
+	assert_int_equal(finish(), APUS_WIRE_ACCEPT);
+}
+
+static void test_other_vendors_name_their_process(void **state)
+{
+	static const struct {
+		const char *texts[7], *program, *host;
+		uint32_t id;
+	} cases[] = {
+		{{"__ProcessName", "ddsperf", "__Pid", "77", "__Hostname", "r2"},
+		 "ddsperf",
+		 "r2",
+		 77},
+		{{"fastdds.physical_data.host", "r2:1234", "fastdds.physical_data.process", "78"},
+		 "",
+		 "r2",
+		 78},
+		{{"dds.sys_info.executable_filepath", "/opt/x/gateway", "dds.sys_info.process_id",
+		  "79", "dds.sys_info.hostname", "desk"},
+		 "gateway",
+		 "desk",
+		 79},
+		{{"__Pid", "4294967296", "__Hostname"}, "", "", 0},
+		{{"__Pid", "12x"}, "", "", 0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		begin_with_properties(0x0110, 3, cases[i].texts);
+		assert_string_equal(record.program, cases[i].program);
+		assert_string_equal(record.host, cases[i].host);
+		assert_int_equal(record.process_id, cases[i].id);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -403,6 +450,7 @@ int main(void)
 		cmocka_unit_test(test_shared_memory_is_of_our_vendor),
 		cmocka_unit_test(test_version_decides_the_quirks),
 		cmocka_unit_test(test_only_apus_has_features),
+		cmocka_unit_test(test_other_vendors_name_their_process),
 		cmocka_unit_test(test_keys),
 		cmocka_unit_test(test_liveliness),
 	};
