@@ -18,5 +18,10 @@ test('cpp-values', executable('test_values', 'test_values.cc', 'check.cc',
 test('cpp-porting', executable('test_porting', 'test_porting.cc', apus_idl.process('types.idl'),
   apus_cpp.process('values.idl', extra_args: '-xfinal'), cpp_args: ['-Wshadow', '-Wconversion'], include_directories: root,
   override_options: ['optimization=0'], dependencies: apus_dep), suite: 'unit', timeout: 120)
+test('cpp-accessors', executable('test_accessors', 'test_accessors.cc', 'check.cc',
+  apus_cpp.process('values.idl', 'demo/srv/Rename.srv', '../ros/share/demo/msg/Everything.msg',
+    extra_args: ['--accessors', '-xfinal']),
+  cpp_args: ['-Wshadow', '-Wconversion'], include_directories: root,
+  override_options: ['optimization=0'], dependencies: apus_dep), suite: 'unit', timeout: 120)
 test('cpp-udp', executable('test_udp', 'test_udp.cc', cpp_args: ['-Wshadow', '-Wconversion'],
   override_options: ['optimization=0'], dependencies: apus_dep), suite: 'unit', timeout: 120)

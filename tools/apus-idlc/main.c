@@ -39,6 +39,7 @@ static const char help[] =
 	"  --msg-path DIRECTORY     look for PKG/msg/NAME.msg there\n"
 	"  -o DIRECTORY             write there (default: the current directory)\n"
 	"  --cpp                    also write FILE.hpp, with C++ types that own their data\n"
+	"  --accessors              as --cpp, with x() and x(value) in place of public members\n"
 	"  --python                 write the typed Python module FILE.py in place of C\n"
 	"  --package-folders        write a ROS type to PKG/msg/FILE.h and .c below it\n"
 	"  --output PATH/FILE.c     write to the directory of this file\n"
@@ -50,7 +51,7 @@ static const char help[] =
 struct job {
 	const char *input, *output, *depfile;
 	const char *directory;
-	bool package_folders, python, cpp;
+	bool package_folders, python, cpp, accessors;
 	const char **include_directories;
 	size_t include_count;
 	char *files[FILES_MAX]; /* the input and what it includes, as canonical paths */
@@ -170,7 +171,7 @@ static void write_depfile(const struct job *job)
 static bool is_back_end_flag(const char *word)
 {
 	return strcmp(word, "--cpp") == 0 || strcmp(word, "--python") == 0 ||
-	       strcmp(word, "--qualified-labels") == 0;
+	       strcmp(word, "--accessors") == 0 || strcmp(word, "--qualified-labels") == 0;
 }
 
 /* Copies the words that are for idlc to `passed`, and returns their number. */
@@ -189,7 +190,8 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 		}
 		if (is_back_end_flag(word)) {
 			job->python |= strcmp(word, "--python") == 0;
-			job->cpp |= strcmp(word, "--cpp") == 0;
+			job->accessors |= strcmp(word, "--accessors") == 0;
+			job->cpp |= job->accessors || strcmp(word, "--cpp") == 0;
 			passed[count++] = idl_printf("-f%s", word + 2);
 			continue;
 		}
@@ -223,7 +225,8 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 	}
 	job->input = argv[argc - 1];
 	if (job->cpp && job->python)
-		quit(2, "--cpp", "does not go with --python; run the program twice");
+		quit(2, job->accessors ? "--accessors" : "--cpp",
+		     "does not go with --python; run the program twice");
 	if (job->depfile && !job->output)
 		quit(2, "--depfile", "needs --output, the target of its rule");
 	if (job->package_folders && job->output)
@@ -311,7 +314,7 @@ static void write_ros_file(const struct job *job, const struct apus_ros_types *t
 	if (job->python)
 		print_ros_python(out, types);
 	else if (strcmp(extension, "hpp") == 0)
-		msg_print_cpp(out, types);
+		msg_print_cpp(out, types, job->accessors);
 	else if (*extension == 'h')
 		msg_print_header(out, types);
 	else

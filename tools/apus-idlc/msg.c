@@ -298,9 +298,9 @@ static const char *ros_name_of(const struct apus_type *type)
 	return name;
 }
 
-void msg_print_cpp(FILE *out, const struct apus_ros_types *types)
+void msg_print_cpp(FILE *out, const struct apus_ros_types *types, bool has_accessors)
 {
-	struct cpp_file file = {.out = out, .name_of = ros_name_of};
+	struct cpp_file file = {.out = out, .name_of = ros_name_of, .has_accessors = has_accessors};
 	const struct apus_ros_definition *d;
 
 	fputs(BANNER "#include <apus/cpp/print.hpp>\n", out);

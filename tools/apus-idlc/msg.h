@@ -13,6 +13,6 @@ void msg_print_header(FILE *out, const struct apus_ros_types *types);
 void msg_print_source(FILE *out, const struct apus_ros_types *types, const char *stem);
 
 /** Prints the C++ header, whose descriptors are in the C source. */
-void msg_print_cpp(FILE *out, const struct apus_ros_types *types);
+void msg_print_cpp(FILE *out, const struct apus_ros_types *types, bool has_accessors);
 
 #endif

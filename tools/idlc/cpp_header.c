@@ -82,9 +82,10 @@ static void print_definitions(struct cpp_file *file, struct idl_types *types, co
 }
 
 void idl_print_cpp(FILE *out, struct idl_types *types, const struct idl_include *includes,
-		   const char *guard)
+		   const char *guard, bool has_accessors)
 {
-	struct cpp_file file = {.out = out, .name_of = name_of, .base_of = base_of};
+	struct cpp_file file = {
+		.out = out, .name_of = name_of, .base_of = base_of, .has_accessors = has_accessors};
 
 	fprintf(out,
 		"// Made from IDL by the Apus back-end of idlc. Do not edit.\n"

@@ -30,7 +30,7 @@ __attribute__((visibility("default"))) int generate(const idl_pstate_t *pstate,
 						    const idlc_generator_config_t *config);
 
 static struct idl_input input;
-static int wants_python, wants_cpp, wants_qualified_labels;
+static int wants_python, wants_cpp, wants_accessors, wants_qualified_labels;
 
 /* Without -b, an absolute path keeps the directories of the input out of the output's name. */
 static const char *output_name(const idlc_generator_config_t *config, const char *extension)
@@ -151,8 +151,11 @@ static bool write_header(struct idl_unit *unit, const char *name, bool is_cpp)
 
 	if (!out)
 		return cannot_write(name);
-	(is_cpp ? idl_print_cpp : idl_print_header)(out, &unit->types, unit->includes,
-						    guard_of(unit, name));
+	if (is_cpp)
+		idl_print_cpp(out, &unit->types, unit->includes, guard_of(unit, name),
+			      wants_accessors);
+	else
+		idl_print_header(out, &unit->types, unit->includes, guard_of(unit, name));
 	return finish(out, name, true);
 }
 
@@ -170,7 +173,8 @@ static bool write_files(struct idl_unit *unit, const idlc_generator_config_t *co
 	if (!finish(out, source, true))
 		return false;
 	if (write_header(unit, header, false) &&
-	    (!wants_cpp || write_header(unit, idl_printf("%spp", header), true)))
+	    (!(wants_cpp || wants_accessors) ||
+	     write_header(unit, idl_printf("%spp", header), true)))
 		return true;
 	unlink(source);
 	return false;
@@ -225,6 +229,12 @@ const idlc_option_t **generator_options(void)
 		 "",
 		 "Write a Python module in place of C."},
 		{IDLC_FLAG, {.flag = &wants_cpp}, 'f', "cpp", "", "Also write C++ types."},
+		{IDLC_FLAG,
+		 {.flag = &wants_accessors},
+		 'f',
+		 "accessors",
+		 "",
+		 "Also write C++ types, with x() and x(value) for each member."},
 		{IDLC_FLAG,
 		 {.flag = &wants_qualified_labels},
 		 'f',

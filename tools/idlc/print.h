@@ -14,7 +14,7 @@ void idl_print_header(FILE *out, struct idl_types *types, const struct idl_inclu
 
 /** Writes the C++ header likewise. It builds more types, so call it last. */
 void idl_print_cpp(FILE *out, struct idl_types *types, const struct idl_include *includes,
-		   const char *guard);
+		   const char *guard, bool has_accessors);
 
 /** Writes the #include of the header that is generated from the IDL file `path`. */
 void idl_print_include(FILE *out, const char *path, const char *extension);

@@ -18,6 +18,8 @@ struct cpp_file {
 	const char *(*name_of)(const struct apus_type *type);
 	/** The base of a struct, or NULL. The function itself may be NULL. */
 	const struct apus_type *(*base_of)(const struct apus_type *type);
+	/** Structs become classes with `x()` and `x(value)`, as in the OMG's C++11 mapping. */
+	bool has_accessors;
 	const char *scope; /* the namespace that is open, or NULL */
 };
 

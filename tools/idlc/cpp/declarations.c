@@ -89,14 +89,43 @@ static void end_equality(const struct cpp_file *file, const struct apus_type *ty
 
 /* ---- structs ---- */
 
-void cpp_begin_struct(struct cpp_file *file, const struct apus_type *type)
+/* A function cannot have the name of its class. */
+static const char *accessor_of(const struct apus_member *m, const char *class_name)
 {
-	const struct apus_type *base = file->base_of ? file->base_of(type) : NULL;
-	const char *name = cpp_enter(file, file->name_of(type));
+	const char *name = cpp_identifier(m->name);
 
-	fprintf(file->out, "\nstruct %s%s%s {\n", name, base ? " : " : "",
-		base ? cpp_type(file, base) : "");
-	for (uint32_t i = base ? base->member_count : 0; i < type->member_count; i++) {
+	return strcmp(name, class_name) == 0 ? idl_printf("%s_", name) : name;
+}
+
+static const char *class_name_of(const struct cpp_file *file, const struct apus_type *type)
+{
+	return strrchr(cpp_type(file, type), ':') + 1;
+}
+
+static const struct apus_type *base_of(const struct cpp_file *file, const struct apus_type *type)
+{
+	return file->base_of ? file->base_of(type) : NULL;
+}
+
+/* The members of its base come first in a struct. */
+static uint32_t inherited_count(const struct cpp_file *file, const struct apus_type *type)
+{
+	return base_of(file, type) ? base_of(file, type)->member_count : 0;
+}
+
+/* What follows "value." to reach a member. */
+static const char *access_of(const struct cpp_file *file, const struct apus_type *type, uint32_t i)
+{
+	if (type->kind == APUS_KIND_STRUCT && !file->has_accessors)
+		return cpp_identifier(type->members[i].name);
+	while (type->kind == APUS_KIND_STRUCT && i < inherited_count(file, type))
+		type = base_of(file, type);
+	return idl_printf("%s()", accessor_of(&type->members[i], class_name_of(file, type)));
+}
+
+static void print_fields(const struct cpp_file *file, const struct apus_type *type)
+{
+	for (uint32_t i = inherited_count(file, type); i < type->member_count; i++) {
 		const struct apus_member *m = &type->members[i];
 		const char *value = m->optional ? "{}" : cpp_value(file, m->type, m->default_value);
 
@@ -104,8 +133,69 @@ void cpp_begin_struct(struct cpp_file *file, const struct apus_type *type)
 			value = idl_printf("::std::make_shared<%s>(%s)", cpp_type(file, m->type),
 					   value);
 		fprintf(file->out, "\t%s %s = %s;%s\n", cpp_member_type(file, m),
-			cpp_identifier(m->name), value, m->key ? " // key" : "");
+			file->has_accessors ? idl_printf("_m_%s", m->name)
+					    : cpp_identifier(m->name),
+			value, m->key ? " // key" : "");
 	}
+}
+
+/* The second constructor takes the base and the members, as the braces of an aggregate do. */
+static void print_constructors(const struct cpp_file *file, const struct apus_type *type)
+{
+	const char *name = class_name_of(file, type);
+	const struct apus_type *base = base_of(file, type);
+	const uint32_t first = inherited_count(file, type);
+	const uint32_t count = type->member_count - first + (base != NULL);
+
+	fprintf(file->out, "\t%s() = default;\n", name);
+	if (count == 0)
+		return;
+	fprintf(file->out, "\t%s%s(", count == 1 ? "explicit " : "", name);
+	if (base)
+		fprintf(file->out, "%s _base", cpp_type(file, base));
+	for (uint32_t i = first; i < type->member_count; i++)
+		fprintf(file->out, "%s%s _p%u", base || i ? ", " : "",
+			cpp_member_type(file, &type->members[i]), i);
+	fputs(")\n\t    : ", file->out);
+	if (base)
+		fprintf(file->out, "%s(::std::move(_base))", cpp_type(file, base));
+	for (uint32_t i = first; i < type->member_count; i++)
+		fprintf(file->out, "%s_m_%s(::std::move(_p%u))", base || i ? ", " : "",
+			type->members[i].name, i);
+	fputs(" {}\n", file->out);
+}
+
+static void print_field_accessors(const struct cpp_file *file, const struct apus_member *m,
+				  const char *class_name)
+{
+	const char *name = accessor_of(m, class_name), *held = cpp_member_type(file, m);
+	const bool is_scalar = m->type->kind < APUS_KIND_STRING && !m->optional && !m->external;
+	const char *passed = idl_printf(is_scalar ? "%s " : "const %s &", held);
+
+	fprintf(file->out, "\n\t%s%s() const { return _m_%s; }\n", passed, name, m->name);
+	fprintf(file->out, "\t%s &%s() { return _m_%s; }\n", held, name, m->name);
+	fprintf(file->out, "\tvoid %s(%s_value) { _m_%s = _value; }\n", name, passed, m->name);
+	if (!is_scalar)
+		fprintf(file->out, "\tvoid %s(%s &&_value) { _m_%s = ::std::move(_value); }\n",
+			name, held, m->name);
+}
+
+void cpp_begin_struct(struct cpp_file *file, const struct apus_type *type)
+{
+	const struct apus_type *base = base_of(file, type);
+	const char *name = cpp_enter(file, file->name_of(type));
+
+	if (!file->has_accessors) {
+		fprintf(file->out, "\nstruct %s%s%s {\n", name, base ? " : " : "",
+			base ? cpp_type(file, base) : "");
+		print_fields(file, type);
+		return;
+	}
+	fprintf(file->out, "\nclass %s%s%s {\npublic:\n", name, base ? " : public " : "",
+		base ? cpp_type(file, base) : "");
+	print_constructors(file, type);
+	for (uint32_t i = inherited_count(file, type); i < type->member_count; i++)
+		print_field_accessors(file, &type->members[i], name);
 }
 
 void cpp_end_struct(struct cpp_file *file, const struct apus_type *type)
@@ -113,9 +203,13 @@ void cpp_end_struct(struct cpp_file *file, const struct apus_type *type)
 	begin_equality(file, type);
 	for (uint32_t i = 0; i < type->member_count; i++)
 		fprintf(file->out, "%s%s", i ? " &&\n\t\t       " : "",
-			equality_of(&type->members[i], cpp_identifier(type->members[i].name)));
+			equality_of(&type->members[i], access_of(file, type, i)));
 	fputs(type->member_count ? "" : "true", file->out);
 	end_equality(file, type);
+	if (file->has_accessors) {
+		fputs("\nprivate:\n", file->out);
+		print_fields(file, type);
+	}
 	fputs("};\n", file->out);
 }
 
@@ -147,14 +241,6 @@ static const char *unlisted_value(const struct cpp_file *file, const struct apus
 			return cpp_value(file, d, &value);
 	}
 	return NULL;
-}
-
-/* A function cannot have the name of its class. */
-static const char *accessor_of(const struct apus_member *m, const char *class_name)
-{
-	const char *name = cpp_identifier(m->name);
-
-	return strcmp(name, class_name) == 0 ? idl_printf("%s_", name) : name;
 }
 
 static void print_accessors(const struct cpp_file *file, const struct apus_type *type, uint32_t i,
@@ -213,8 +299,7 @@ void cpp_print_union(struct cpp_file *file, const struct apus_type *type)
 	fputs("_a._tag == _b._tag", file->out);
 	for (uint32_t i = 0; i < type->member_count; i++)
 		fprintf(file->out, " &&\n\t\t       (_a._cases.index() != %u || %s)", i + 1,
-			equality_of(&type->members[i],
-				    idl_printf("%s()", accessor_of(&type->members[i], name))));
+			equality_of(&type->members[i], access_of(file, type, i)));
 	end_equality(file, type);
 	fprintf(file->out,
 		"\nprivate:\n\tfriend struct ::apus::detail::Mapping<%s>;\n"
@@ -250,8 +335,7 @@ static void print_each(const struct cpp_file *file, const struct apus_type *type
 		type->member_count ? "V &_v, N &_n, F &_f" : "V &, N &, F &");
 	if (type->kind == APUS_KIND_STRUCT) {
 		for (uint32_t i = 0; i < type->member_count; i++)
-			fprintf(out, "\t\t_f(_v.%s, _n._m%u);\n",
-				cpp_identifier(type->members[i].name), i);
+			fprintf(out, "\t\t_f(_v.%s, _n._m%u);\n", access_of(file, type, i), i);
 	} else {
 		fputs("\t\tif constexpr (::std::is_const_v<V>)\n\t\t\t_f(_v._d(), _n._d);\n"
 		      "\t\telse\n\t\t\t_v._d(_n._d);\n",
@@ -297,7 +381,7 @@ static void print_members(const struct cpp_file *file, const struct apus_type *t
 				i + 1, type->members[i].name);
 		else
 			fprintf(file->out, "\t\t_f(\"%s\", _v.%s);\n", type->members[i].name,
-				cpp_identifier(type->members[i].name));
+				access_of(file, type, i));
 	fputs("\t}\n};\n", file->out);
 }
 
