@@ -157,7 +157,7 @@ int apus_loan(struct apus_writer *writer, void **sample_out)
 static int fail_layout(const struct apus_writer *w, int rc)
 {
 	const char *cause =
-		rc == APUS_EINVAL ? "a sequence to loan is empty, listed twice or not in the sample"
+		rc == APUS_EINVAL ? "a sequence to loan is listed twice or not in the sample"
 		: rc == APUS_ENOTSUP
 			? "the elements of a sequence cannot be filled in place in this representation"
 		: rc == APUS_ELIMIT

@@ -409,6 +409,68 @@ static void a_waitset_dispatches(const Participant &participant)
 	CHECK(pair.writer.write({}) && waitset->wait(patience));
 }
 
+static void empty_sequences_are_loaned(const Participant &participant)
+{
+	const Pair<test_Scan> pair(participant);
+	test_Scan scan = {};
+	char frame[] = "lidar";
+
+	for (uint32_t mask = 0; mask < 4; mask++) {
+		scan.points.length = mask & 1 ? 3 : 0;
+		scan.ranges.length = mask & 2 ? 2 : 0;
+		auto loan = pair.writer.loan(scan, {&scan.points, &scan.ranges});
+
+		CHECK(loan && scan.points.data && scan.ranges.data);
+		std::memset(scan.points.data, 7, scan.points.length);
+		std::fill_n(static_cast<double *>(scan.ranges.data), scan.ranges.length, 2.5);
+		scan.frame = frame;
+		scan.ranges.length++;
+		CHECK(loan.write().code() == APUS_EINVAL && logged("grown beyond its loan"));
+		scan.ranges.length--;
+		CHECK(loan.write());
+		const auto taken = pair.reader.take();
+		const apus_sequence &points = taken[0]->points, &ranges = taken[0]->ranges;
+
+		CHECK(taken.size() == 1 && std::string(taken[0]->frame) == "lidar");
+		CHECK(points.length == scan.points.length && ranges.length == scan.ranges.length);
+		CHECK(!points.length || static_cast<const uint8_t *>(points.data)[2] == 7);
+		CHECK(!ranges.length || static_cast<const double *>(ranges.data)[1] == 2.5);
+	}
+	apus_sequence stranger = {};
+
+	CHECK(pair.writer.loan(scan, {&stranger}).status().code() == APUS_EINVAL);
+}
+
+static void a_participant_tells_its_name(const Participant &other)
+{
+	const std::string longest(255, 'n');
+
+	CHECK(Participant({{"domain.tag", "porting"}, {"participant.name", longest}}).name() ==
+	      longest);
+	CHECK(other.name() == "apus");
+}
+
+template <class Endpoint> static void a_qos_is_read_changed_and_set(const Participant &participant)
+{
+	std::vector<std::string> names;
+
+	for (int i = 0; i < 20; i++)
+		names.push_back("p" + std::to_string(i));
+	std::optional<Endpoint> endpoint(std::in_place, participant, "Changed",
+					 Qos().keep_last(3).partitions(names));
+	Qos qos = endpoint->qos().value();
+
+	CHECK(qos.get(&apus_qos::depth) == 3 && qos.partitions() == names);
+	CHECK((qos.get(&apus_qos::reliability) == APUS_RELIABLE) ==
+	      (std::is_same_v<Endpoint, Writer<Point>>));
+	CHECK(endpoint->set_qos(qos.deadline(2s)));
+	qos = endpoint->qos().value();
+	const Endpoint moved = std::move(*endpoint);
+
+	CHECK(!endpoint->qos() && !moved.set_qos(Qos(qos).keep_last(4)));
+	CHECK(qos.get(&apus_qos::deadline_ns) == 2 * APUS_SECOND_NS && qos.partitions() == names);
+}
+
 int main()
 {
 	alarm(110);
@@ -441,5 +503,9 @@ int main()
 	values_print();
 	a_status_condition_ends_when_its_status_is_read(participant);
 	a_waitset_dispatches(participant);
+	empty_sequences_are_loaned(participant);
+	a_participant_tells_its_name(participant);
+	a_qos_is_read_changed_and_set<Writer<Point>>(participant);
+	a_qos_is_read_changed_and_set<Reader<Point>>(participant);
 	return 0;
 }

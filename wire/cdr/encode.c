@@ -204,6 +204,17 @@ static int pass_hole(struct apus_wire_encoder *e, const struct apus_type *elemen
 	return 0;
 }
 
+/* An empty sequence needs no hole. It points at the start of the body, where no hole can be, so that
+ * apus_wire_outgrows_holes() notices if it grows. */
+static void point_empty(const struct apus_wire_encoder *e, const struct apus_sequence *sequence)
+{
+	const struct apus_wire_in_place *p = e->in_place;
+
+	for (uint32_t i = 0; p->sequences && i < p->holes.count; i++)
+		if (p->sequences[i] == sequence)
+			p->sequences[i]->data = e->base;
+}
+
 /* ARRAY and SEQUENCE: [DHEADER] [length] elements. */
 static int encode_collection(struct apus_wire_encoder *e, const struct apus_type *type,
 			     const void *value, int depth)
@@ -219,6 +230,8 @@ static int encode_collection(struct apus_wire_encoder *e, const struct apus_type
 
 	if (is_sequence && ((type->bound && count > type->bound) || (count && !data && !in_place)))
 		return APUS_EENCODING;
+	if (e->in_place && is_sequence && count == 0)
+		point_empty(e, sequence);
 	if (dheader) {
 		rc = apus_wire_write_u32(e, 0);
 		if (rc)
@@ -625,9 +638,14 @@ int apus_wire_encode_holes(const struct apus_type *type, const void *sample, int
 				       .holes.count = count,
 				       .end = out_bytes - APUS_WIRE_ENCAP_BYTES};
 	const int rc = encode_in_place(type, sample, representation == APUS_XCDR2, out, &p);
+	uint32_t found = p.passed;
 
+	for (uint32_t i = 0; i < count; i++)
+		found += sequences[i]->length == 0 &&
+			 sequences[i]->data == (uint8_t *)out + APUS_WIRE_ENCAP_BYTES;
 	*holes_out = p.holes;
-	return rc < 0 ? rc : p.passed == count ? 0 : APUS_EINVAL;
+	holes_out->count = p.passed;
+	return rc < 0 ? rc : found == count ? 0 : APUS_EINVAL;
 }
 
 int apus_wire_encode_around(const struct apus_type *type, const void *sample, int representation,

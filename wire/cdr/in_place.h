@@ -20,7 +20,7 @@ struct apus_wire_holes {
 };
 
 /** The first pass. It points the `data` of up to APUS_WIRE_HOLES_MAX sequences into `out`.
- *  Returns 0; APUS_EINVAL if one of them is empty or not in the sample; APUS_ENOTSUP if its elements
+ *  Returns 0; APUS_EINVAL if one of them is not in the sample; APUS_ENOTSUP if its elements
  *  look different in the payload or are misaligned there; or an error of apus_type_encode(). */
 int apus_wire_encode_holes(const struct apus_type *type, const void *sample, int representation,
 			   struct apus_sequence *const *sequences, uint32_t count, void *out,

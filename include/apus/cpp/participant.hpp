@@ -20,6 +20,7 @@
 #include <apus/profile.h>
 #include <apus/status.h>
 
+#include <cstdio>
 #include <memory>
 
 namespace apus
@@ -131,6 +132,22 @@ public:
 	}
 
 	apus_guid guid() const noexcept { return apus_participant_guid(native()); }
+	/** The setting participant.name, as the peers see it. */
+	std::string name() const
+	{
+		char text[256] = "";
+
+		apus_visit_participants(
+			native(),
+			[](const apus_participant_info *info, void *out) noexcept {
+				if (info->local)
+					std::snprintf(static_cast<char *>(out), sizeof(text), "%s",
+						      info->name);
+				return !info->local;
+			},
+			text);
+		return text;
+	}
 	Result<Counters> counters() const
 	{
 		return detail::counters_of(apus_visit_stats, native());
@@ -284,6 +301,21 @@ struct DomainFactory {
 		return participant.share();
 	}
 };
+
+/** The QoS of an endpoint, from apus_writer_qos() or apus_reader_qos(). */
+template <class Get, class Handle> Result<Qos> qos_of(Get get, Handle *handle)
+{
+	for (std::vector<const char *> names(16);; names.resize(2 * names.size())) {
+		apus_qos qos;
+		const int code =
+			get(handle, &qos, names.data(), static_cast<uint32_t>(names.size()));
+
+		if (code == 0)
+			return Qos::copy_of(qos, qos);
+		if (code != APUS_ELIMIT)
+			return Error(code);
+	}
+}
 
 /** Fills the members that apus_writer_options and apus_reader_options share. */
 template <class T, class Native, class Options>

@@ -96,6 +96,13 @@ public:
 		return *this;
 	}
 
+	/** Reads any such field. Where the defaults or a profile differ by kind, it is the writer's. */
+	template <class Field> Field get(Field apus_qos::*field) const noexcept
+	{
+		return writer_.*field;
+	}
+	const std::vector<std::string> &partitions() const noexcept { return partitions_; }
+
 	Qos &reliable() { return set(&apus_qos::reliability, APUS_RELIABLE); }
 	Qos &best_effort() { return set(&apus_qos::reliability, APUS_BEST_EFFORT); }
 	Qos &max_blocking(Duration time) { return set(&apus_qos::max_blocking_ns, time.ns()); }

@@ -216,7 +216,9 @@ public:
 		return detail::counters_of(apus_visit_writer_stats, native());
 	}
 
-	/** `qos` is the whole QoS, not only what changes. */
+	/** A copy of the QoS in force. No other thread may change the QoS meanwhile. */
+	Result<Qos> qos() const { return detail::qos_of(apus_writer_qos, native()); }
+	/** `qos` is the whole QoS, not only what changes: start from qos(). */
 	Result<> set_qos(const Qos &qos) const
 	{
 		return detail::result_of(
