@@ -9,7 +9,7 @@
 #define RMW_APUS_RMW_VERSION 0
 #endif
 
-/** Humble has rmw 6.1, Jazzy 7.3, Kilted 7.8, and Lyrical one after 7.9. */
+/** Humble has rmw 6.1, Jazzy 7.3, Kilted 7.8, and Lyrical 7.10. */
 #define RMW_SINCE(major, minor, patch) \
 	(RMW_APUS_RMW_VERSION >= (major)*1000000 + (minor)*1000 + (patch))
 

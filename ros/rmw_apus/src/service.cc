@@ -148,7 +148,9 @@ rmw_ret_t rmw_service_server_is_available(const rmw_node_t *node, const rmw_clie
 					  bool *is_available)
 {
 	return guarded([&] {
-		require(node && client && is_available, "an argument is null", RMW_RET_ERROR);
+		/* ROS's own tests expect the first result from Kilted on. */
+		require(node && client && is_available, "an argument is null",
+			RMW_SINCE(7, 4, 0) ? RMW_RET_INVALID_ARGUMENT : RMW_RET_ERROR);
 		check_ours(node);
 		*is_available = ClientHandle::of(client).core.has_server();
 	});
