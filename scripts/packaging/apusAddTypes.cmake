@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-# apus_add_types(<target> [CPP] FILES <file>... [INCLUDE_DIRS <directory>...] [OPTIONS <idlc option>...])
+# apus_add_types(<target> [CPP | ACCESSORS] FILES <file>... [INCLUDE_DIRS <directory>...] [OPTIONS <idlc option>...])
 #
 # Generates the C types of IDL files and compiles them into a target of the current directory. The
 # target and its users include "X.h" for X.idl. A file is generated again when a file that it
 # includes changes. List an included file under FILES too if it declares types.
 # CPP also generates "X.hpp", with C++ types that own their data, and asks for C++17 or later.
+# ACCESSORS does the same, with x() and x(value) in place of public members.
 #
 # A file may also be a .msg, .srv or .action file of ROS 2. The types that it uses come with it, from
 # INCLUDE_DIRS or AMENT_PREFIX_PATH. The header of PKG/msg/X.msg is "PKG/msg/X.h", or "X.h" for short.
+#
+# A cross-build runs the apus-idlc on the PATH, or the one that the variable APUS_IDLC names.
 
 # Generated code is C. enable_language() does not work inside a function, so this is a macro.
 macro(apus_add_types)
@@ -27,15 +30,27 @@ endif()
 cmake_policy(PUSH)
 cmake_policy(VERSION 3.20)
 function(_apus_add_types target)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "CPP" "" "FILES;INCLUDE_DIRS;OPTIONS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "CPP;ACCESSORS" "" "FILES;INCLUDE_DIRS;OPTIONS")
   if(NOT TARGET "${target}" OR NOT arg_FILES OR arg_UNPARSED_ARGUMENTS)
-    message(FATAL_ERROR "usage: apus_add_types(<target> [CPP] FILES <file>... [INCLUDE_DIRS ...] [OPTIONS ...])")
+    message(FATAL_ERROR "usage: apus_add_types(<target> [CPP | ACCESSORS] FILES <file>... [INCLUDE_DIRS ...] [OPTIONS ...])")
+  endif()
+  if(CMAKE_CROSSCOMPILING)
+    find_program(APUS_IDLC apus-idlc PATHS ENV PATH NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH
+      DOC "The build machine's apus-idlc")
   endif()
   get_property(compiler GLOBAL PROPERTY APUS_IDLC)
-  if(NOT EXISTS "${compiler}")
-    message(FATAL_ERROR "apus_add_types: ${compiler} is missing. Install Apus again.")
+  if(APUS_IDLC)
+    set(compiler "${APUS_IDLC}")
   endif()
-  if(arg_CPP)
+  execute_process(COMMAND "${compiler}" --help RESULT_VARIABLE failure OUTPUT_QUIET ERROR_QUIET)
+  if(NOT failure EQUAL 0)
+    message(FATAL_ERROR "apus_add_types: ${compiler} is missing, or does not run on this machine. Install Apus for "
+      "this machine, and put its apus-idlc on the PATH or name it with -DAPUS_IDLC=.")
+  endif()
+  if(arg_ACCESSORS)
+    list(APPEND arg_OPTIONS --accessors)
+  endif()
+  if(arg_CPP OR "--accessors" IN_LIST arg_OPTIONS)
     list(APPEND arg_OPTIONS --cpp)
   endif()
   if("--cpp" IN_LIST arg_OPTIONS AND CMAKE_CXX_COMPILER_LOADED)

@@ -91,6 +91,20 @@ class Installed(Consumer):
         run("cmake", "-S", self.app, "-B", self.out, "-G", "Ninja", "-DLIBRARY=apus::static")
         self.check_build(True, "cmake", "--build", self.out)
 
+    def test_cmake_cross_build_runs_this_machines_compiler(self):
+        """The target is this machine, without its apus-idlc. tests/card/cases_arm64.py has a real one."""
+        target = shutil.copytree(self.prefix, self.scratch / "target", symlinks=True)
+        (target / "bin/apus-idlc").write_text("#!/bin/false\n")
+        lists = self.app / "CMakeLists.txt"
+        lists.write_text(lists.read_text().replace("CPP", "ACCESSORS"))
+        configure = ["cmake", "-S", self.app, "-B", self.out, "-G", "Ninja", "-DLIBRARY=apus::apus",
+                     "-DCMAKE_SYSTEM_NAME=Linux", f"-Dapus_DIR={next(target.rglob('apusConfig.cmake')).parent}"]
+        self.assertIn("-DAPUS_IDLC=", run(*configure, f"-DAPUS_IDLC={target}/bin/apus-idlc", code=1))
+        run(*configure, "-UAPUS_IDLC")
+        header = f"apus_types/app{self.app}/idl/area.hpp"
+        run("ninja", "-C", self.out, header)
+        self.assertIn("void id(int32_t", (self.out / header).read_text())
+
     def test_cmake_tells_ros_packages_apart(self):
         for name, text in {
                 "a/msg/Same.msg": "int8 x", "b/srv/Same.srv": "---",

@@ -5,7 +5,9 @@ apus_idlc = executable('apus-idlc', 'main.c', 'msg.c', '../../toolkit/idl/locate
   ros_type_sources,
   link_with: idl_codec_lib, include_directories: root, dependencies: libmd, c_args: idl_path_args,
   link_depends: have_idl ? idlc_plugin : [], override_options: ['b_sanitize=none'], install: not meson.is_subproject())
-meson.override_find_program('apus-idlc', apus_idlc)
+if not meson.is_cross_build() # there, the parent project finds the build machine's on the PATH
+  meson.override_find_program('apus-idlc', apus_idlc)
+endif
 apus_msg = generator(apus_idlc, output: ['@BASENAME@.c', '@BASENAME@.h'], depfile: '@BASENAME@.d',
   arguments: ['@EXTRA_ARGS@', '--output', '@OUTPUT0@', '--depfile', '@DEPFILE@', '@INPUT@'])
 apus_cpp = generator(apus_idlc, output: ['@BASENAME@.c', '@BASENAME@.h', '@BASENAME@.hpp'], depfile: '@BASENAME@.d',

@@ -42,7 +42,7 @@ dpdk_prelinked = custom_target('dpdk-prelinked', input: [dpdk_lib, dpdk_parts], 
   command: [cc.cmd_array(), '-r', '-nostdlib', '-fPIC', is_lto ? ['-flto=auto', '-flinker-output=nolto-rel'] : [],
             get_option('b_lto') and not is_lto ? ['-flto'] : [],
             '-Wl,-u,apus_dp_plugin_entry', '-o', '@OUTPUT@', '@INPUT@'])
-objcopy = find_program('objcopy', native: true)
+objcopy = find_program('objcopy')
 libapus_dpdk_static = static_library('apus-dpdk', install: true, dependencies: libbpf,
   sources: custom_target('dpdk-localised', input: dpdk_prelinked, output: 'apus-dpdk.o',
     command: [objcopy, '--localize-hidden', '@INPUT@', '@OUTPUT@']))
