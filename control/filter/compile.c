@@ -17,6 +17,7 @@
 /* What a node's truth leads to. */
 struct aim {
 	uint16_t on_true, on_false;
+	bool is_negated; /* by the nodes above, so that its truth works against the whole */
 };
 
 static void aim_leaf(struct apus_ctl_filter_compiler *c, uint32_t leaf, struct aim aim)
@@ -25,6 +26,15 @@ static void aim_leaf(struct apus_ctl_filter_compiler *c, uint32_t leaf, struct a
 	uint32_t last = c->first_test[leaf + 1] - 1u;
 	uint16_t absent;
 
+	if (l->is_unknown) {
+		const uint16_t next = aim.is_negated ? aim.on_false : aim.on_true;
+
+		c->tests[last] = (struct apus_dp_test){.op = APUS_DP_PRESENT,
+						       .on_true = next,
+						       .on_false = next,
+						       .on_absent = next};
+		return;
+	}
 	if (l->negated)
 		aim = (struct aim){aim.on_false, aim.on_true};
 	/* What an absent member makes of the leaf: false, but for IS NULL. */
@@ -53,15 +63,17 @@ static void aim_nodes(struct apus_ctl_filter_compiler *c, struct aim *aims)
 		uint16_t right;
 
 		if (n->negated)
-			aim = (struct aim){aim.on_false, aim.on_true};
+			aim = (struct aim){aim.on_false, aim.on_true, !aim.is_negated};
 		if (n->kind == APUS_CTL_NODE_LEAF) {
 			aim_leaf(c, n->first_leaf, aim);
 			continue;
 		}
 		right = c->first_test[c->tree.nodes[n->right].first_leaf];
-		aims[n->right] = aim;
-		aims[n->left] = n->kind == APUS_CTL_NODE_AND ? (struct aim){right, aim.on_false}
-							     : (struct aim){aim.on_true, right};
+		aims[n->right] = aims[n->left] = aim;
+		if (n->kind == APUS_CTL_NODE_AND)
+			aims[n->left].on_true = right;
+		else
+			aims[n->left].on_false = right;
 	}
 }
 
@@ -107,16 +119,23 @@ static int build_walks(struct apus_ctl_filter_compiler *c, struct apus_dp_progra
 
 static int compile_leaves(struct apus_ctl_filter_compiler *c)
 {
+	bool has_known = false;
+
 	for (uint32_t i = 0; i < c->tree.leaf_count; i++) {
+		struct apus_ctl_filter_leaf *leaf = &c->tree.leaves[i];
 		int result;
 
 		c->first_test[i] = (uint16_t)c->test_count;
-		result = apus_ctl_filter_compile_leaf(c, &c->tree.leaves[i]);
-		if (result < 0)
+		result = apus_ctl_filter_compile_leaf(c, leaf);
+		leaf->is_unknown = result == APUS_EFILTER && c->is_partial;
+		has_known |= !leaf->is_unknown;
+		if (leaf->is_unknown)
+			c->test_count = c->first_test[i] + 1u; /* aim_leaf() makes it a jump */
+		else if (result < 0)
 			return result;
 	}
 	c->first_test[c->tree.leaf_count] = (uint16_t)c->test_count;
-	return 0;
+	return has_known ? 0 : APUS_EFILTER;
 }
 
 static void name_field(const struct apus_ctl_filter_compiler *c, uint32_t field,
@@ -259,7 +278,7 @@ static int compile_described(const struct apus_type *type, const char *expressio
 			     struct apus_dp_predicate **predicate_out,
 			     struct apus_ctl_filter_term *term_out,
 			     struct apus_filter_error *error_out, char *description,
-			     size_t description_bytes)
+			     size_t description_bytes, bool is_partial)
 {
 	struct apus_ctl_filter_limits defaults;
 	struct apus_filter_error unwanted;
@@ -290,6 +309,7 @@ static int compile_described(const struct apus_type *type, const char *expressio
 		return APUS_ENOMEM;
 	c->operands.type = type;
 	c->operands.expression = expression;
+	c->is_partial = is_partial;
 	c->operands.parameters = parameters;
 	c->operands.parameter_count = parameter_count;
 	c->operands.error = error;
@@ -310,7 +330,16 @@ int apus_ctl_filter_compile_term(const struct apus_type *type, const char *expre
 				 struct apus_filter_error *error_out)
 {
 	return compile_described(type, expression, parameters, parameter_count, limits,
-				 predicate_out, term_out, error_out, NULL, 0);
+				 predicate_out, term_out, error_out, NULL, 0, false);
+}
+
+int apus_ctl_filter_compile_partial(const struct apus_type *type, const char *expression,
+				    const char *const *parameters, uint32_t parameter_count,
+				    const struct apus_ctl_filter_limits *limits,
+				    struct apus_dp_predicate **predicate_out)
+{
+	return compile_described(type, expression, parameters, parameter_count, limits,
+				 predicate_out, NULL, NULL, NULL, 0, true);
 }
 
 int apus_filter_describe(const struct apus_type *type, const char *expression,
@@ -333,7 +362,7 @@ int apus_ctl_filter_describe(const struct apus_type *type, const char *expressio
 	if (!type || apus_type_check(type) < 0 || !text_out || text_bytes == 0)
 		return APUS_EINVAL;
 	result = compile_described(type, expression, parameters, parameter_count, limits,
-				   &predicate, &term, error_out, text_out, text_bytes);
+				   &predicate, &term, error_out, text_out, text_bytes, false);
 	apus_ctl_filter_free(predicate);
 	return result < 0 ? result : 0;
 }

@@ -67,6 +67,7 @@ struct apus_ctl_filter_lexer {
  *  `a IN (items)`. */
 struct apus_ctl_filter_leaf {
 	uint8_t op;
+	bool is_unknown;                      /* see apus_ctl_filter_compile_partial() */
 	bool negated;                         /* NOT BETWEEN, NOT LIKE, …, IS NOT NULL */
 	struct apus_ctl_filter_token a, b, c; /* c: END where there is none */
 	uint32_t first_item, item_count;      /* IN: of the tree's items */
@@ -248,6 +249,7 @@ struct apus_ctl_filter_compiler {
 	struct apus_ctl_filter_blob data;
 	struct apus_dp_test *tests;
 	uint16_t *first_test; /* of each leaf, and of the end */
+	bool is_partial;
 	uint32_t test_count;
 	uint32_t alternatives; /* of all MATCH patterns; bounded like leaves */
 	uint32_t step_count[2];
@@ -255,6 +257,13 @@ struct apus_ctl_filter_compiler {
 };
 
 struct apus_ctl_filter_term;
+
+/** As apus_ctl_filter_compile(), for a type that has only some of the members. A comparison that does not fit the
+ *  type gets the result that helps a sample to pass. Returns APUS_EFILTER if none fits. */
+int apus_ctl_filter_compile_partial(const struct apus_type *type, const char *expression,
+				    const char *const *parameters, uint32_t parameter_count,
+				    const struct apus_ctl_filter_limits *limits,
+				    struct apus_dp_predicate **predicate_out);
 
 /** Describes what was compiled (filter/describe.c). Returns the length of the text, or APUS_ELIMIT. */
 int apus_ctl_filter_describe_to(const struct apus_ctl_filter_compiler *c,

@@ -5,6 +5,7 @@
  */
 #include "control/filter/keys.h"
 
+#include "control/filter/internal.h"
 #include "dataplane/filter/predicate.h"
 #include "wire/cdr/cdr.h"
 #include "wire/cdr/key.h"
@@ -86,9 +87,10 @@ static void release(void *context)
 	free(f);
 }
 
-int apus_ctl_filter_compile_for_keys(const struct apus_type *type, const char *expression,
-				     const struct apus_ctl_filter_limits *limits,
-				     struct apus_dp_predicate **predicate_out)
+static int compile(const struct apus_type *type, const char *expression,
+		   const char *const *parameters, uint32_t parameter_count,
+		   const struct apus_ctl_filter_limits *limits, bool is_partial,
+		   struct apus_dp_predicate **predicate_out)
 {
 	struct key_filter *f;
 	int rc = APUS_ENOMEM;
@@ -100,11 +102,29 @@ int apus_ctl_filter_compile_for_keys(const struct apus_type *type, const char *e
 	if (!f)
 		return APUS_ENOMEM;
 	type = key_type(f, type, false);
-	if (type)
-		rc = apus_ctl_filter_compile(type, expression, NULL, 0, limits, &f->predicate,
-					     NULL);
+	if (type && is_partial)
+		rc = apus_ctl_filter_compile_partial(type, expression, parameters, parameter_count,
+						     limits, &f->predicate);
+	else if (type)
+		rc = apus_ctl_filter_compile(type, expression, parameters, parameter_count, limits,
+					     &f->predicate, NULL);
 	if (rc == 0 && (*predicate_out = apus_dp_predicate_custom(evaluate, release, f)))
 		return 0;
 	release(f);
 	return rc == APUS_EFILTER ? 0 : rc ? rc : APUS_ENOMEM;
+}
+
+int apus_ctl_filter_compile_for_keys(const struct apus_type *type, const char *expression,
+				     const struct apus_ctl_filter_limits *limits,
+				     struct apus_dp_predicate **predicate_out)
+{
+	return compile(type, expression, NULL, 0, limits, false, predicate_out);
+}
+
+int apus_ctl_filter_compile_key_part(const struct apus_type *type, const char *expression,
+				     const char *const *parameters, uint32_t parameter_count,
+				     const struct apus_ctl_filter_limits *limits,
+				     struct apus_dp_predicate **predicate_out)
+{
+	return compile(type, expression, parameters, parameter_count, limits, true, predicate_out);
 }

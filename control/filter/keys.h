@@ -15,4 +15,13 @@ int apus_ctl_filter_compile_for_keys(const struct apus_type *type, const char *e
 				     const struct apus_ctl_filter_limits *limits,
 				     struct apus_dp_predicate **predicate_out);
 
+/**
+ * The same for any valid expression: the predicate rejects a key if the tests of key members alone make the
+ * expression false. `*predicate_out` is NULL if the expression tests no key member.
+ */
+int apus_ctl_filter_compile_key_part(const struct apus_type *type, const char *expression,
+				     const char *const *parameters, uint32_t parameter_count,
+				     const struct apus_ctl_filter_limits *limits,
+				     struct apus_dp_predicate **predicate_out);
+
 #endif

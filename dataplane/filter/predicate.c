@@ -32,6 +32,7 @@ struct apus_dp_predicate {
 	enum apus_dp_verdict (*custom)(void *context, const uint8_t *payload, size_t bytes);
 	void (*release)(void *context);
 	void *context;
+	struct apus_dp_predicate *key_filter;
 	struct apus_dp_test tests[];
 };
 
@@ -502,8 +503,22 @@ struct apus_dp_predicate *apus_dp_predicate_custom(
 	return p;
 }
 
+void apus_dp_predicate_set_key_filter(struct apus_dp_predicate *predicate,
+				      struct apus_dp_predicate *key_filter)
+{
+	predicate->key_filter = key_filter;
+}
+
+const struct apus_dp_predicate *
+apus_dp_predicate_key_filter(const struct apus_dp_predicate *predicate)
+{
+	return predicate->key_filter;
+}
+
 void apus_dp_predicate_free(struct apus_dp_predicate *predicate)
 {
+	if (predicate)
+		apus_dp_predicate_free(predicate->key_filter);
 	if (predicate && predicate->release)
 		predicate->release(predicate->context);
 	free(predicate);

@@ -39,6 +39,12 @@ struct apus_dp_predicate *apus_dp_predicate_custom(
 	enum apus_dp_verdict (*evaluate)(void *context, const uint8_t *payload, size_t bytes),
 	void (*release)(void *context), void *context);
 
+/** Gives a predicate its filter of canonical keys (may be NULL), which it then owns. Call it before publication. */
+void apus_dp_predicate_set_key_filter(struct apus_dp_predicate *predicate,
+				      struct apus_dp_predicate *key_filter);
+const struct apus_dp_predicate *
+apus_dp_predicate_key_filter(const struct apus_dp_predicate *predicate);
+
 /** Releases and frees a predicate whose block was malloc'ed; NULL is allowed. Not on the data plane. */
 void apus_dp_predicate_free(struct apus_dp_predicate *predicate);
 

@@ -265,6 +265,7 @@ static void adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 	if (r->config.sink || snap->filter_generation == r->inbox.filter_generation)
 		return;
 	memcpy(r->filter_signature, snap->filter_signature, sizeof(r->filter_signature));
+	r->inbox.key_filter = snap->filter ? apus_dp_predicate_key_filter(snap->filter) : NULL;
 	apus_dp_inbox_set_filter(&r->inbox, snap->filter ? apply : NULL, snap->filter,
 				 snap->filter_generation);
 	APUS_DP_EACH_WRITER (s, r) {

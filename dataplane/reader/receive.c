@@ -285,7 +285,8 @@ static enum apus_dp_admit_result prepare(struct apus_dp_reader *r, struct apus_d
 	if (steps & APUS_DP_STEP_FILTER) {
 		a->filter_word = apus_dp_inbox_filter(&r->inbox, a->filter_word, a->payload,
 						      a->payload_bytes);
-		if (a->filter_word == APUS_DP_FILTER_REJECTED && !(steps & APUS_DP_STEP_LAST_VALUE))
+		if (a->filter_word == APUS_DP_FILTER_REJECTED &&
+		    !(steps & APUS_DP_STEP_LAST_VALUE) && !a->change)
 			return APUS_DP_STORED; /* admission needs no more to reject it */
 	}
 	if (steps & APUS_DP_STEP_KEY && !a->key_bytes) {
@@ -365,6 +366,8 @@ enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *
 		note_admitted(s, a, reception->now);
 	apus_dp_reader_note_flips(r);
 	apus_dp_reader_note_trouble(s, a->seq, result, out.refusal, out.instance);
+	if (out.is_lost)
+		apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 	if (out.keeps_slot)
 		a->slot_ref = APUS_DP_NONE;
 	reception->news += out.available;

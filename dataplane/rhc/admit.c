@@ -278,8 +278,63 @@ static struct apus_dp_instance *claim_unseen(struct apus_dp_inbox *inbox,
 	return i;
 }
 
-/* A dispose or unregister, which may have come with a sample whose result is `result`. No filter,
- * lifespan or limit applies. Only the owner disposes, but every writer ends its own registration. */
+/* True if the application gets a dispose although the reader does not know its instance. The reader
+ * cannot tell a key that it has forgotten from one that it has never had. */
+static bool wants_unseen(const struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a)
+{
+	if (!inbox->history.options.keeps_disposes || !(a->change & APUS_DP_DISPOSE))
+		return false;
+	if (!a->key)
+		return !inbox->key_filter;
+	return !inbox->key_filter ||
+	       apus_dp_predicate_eval(inbox->key_filter, a->key, a->key_bytes) != APUS_DP_REJECT;
+}
+
+/* Adds the instance of such a dispose. Returns NULL if the dispose has to wait, or is lost. */
+static struct apus_dp_instance *add_unseen(struct apus_dp_inbox *inbox,
+					   const struct apus_dp_arrival *a,
+					   const struct apus_dp_record *record,
+					   struct apus_dp_admission *out)
+{
+	struct apus_dp_history *h = &inbox->history;
+	const bool has_key = a->key || !h->instances.options.key_bytes_max;
+	struct apus_dp_instance *i =
+		has_key ? apus_dp_instances_insert(&h->instances, a->key, a->key_bytes) : NULL;
+
+	if (i)
+		return i;
+	if (has_key && inbox->sets && apus_dp_arrival_is_in_set(a)) {
+		out->result = apus_dp_sets_withhold(inbox, a, NULL, record, out);
+	} else if (has_key && a->reliable && (h->first != NONE || h->loan_count)) {
+		/* An instance can become idle only if the application has something to take or to return. */
+		out->result = apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_INSTANCES, out);
+	} else {
+		apus_dp_book_loss(&inbox->counters,
+				  has_key ? APUS_DP_LOST_NO_ROOM : APUS_DP_LOST_MALFORMED, 1);
+		out->refusal = has_key ? APUS_DP_REFUSED_INSTANCES : APUS_DP_REFUSED_NOT;
+		out->result = APUS_DP_IGNORED;
+		out->is_lost = true;
+	}
+	return NULL;
+}
+
+/* The limit that makes a kept dispose wait, if any. A coherent set has its own rule. */
+static enum apus_dp_refusal room_for_dispose(struct apus_dp_inbox *inbox,
+					     const struct apus_dp_arrival *a,
+					     const struct apus_dp_instance *i)
+{
+	struct apus_dp_history *h = &inbox->history;
+
+	if (!h->options.keeps_disposes || !a->reliable ||
+	    (inbox->sets && apus_dp_arrival_is_in_set(a)))
+		return APUS_DP_REFUSED_NOT;
+	if (apus_dp_history_is_full(h, i))
+		return APUS_DP_REFUSED_SAMPLES;
+	return apus_dp_history_reserve(h) ? APUS_DP_REFUSED_NOT : APUS_DP_REFUSED_SLOTS;
+}
+
+/* A dispose or unregister, which may have come with a sample whose result is `result`. No lifespan applies, and a
+ * limit only to a kept dispose. Only the owner disposes, but every writer ends its own registration. */
 static enum apus_dp_admit_result change_state(struct apus_dp_inbox *inbox,
 					      const struct apus_dp_arrival *a,
 					      enum apus_dp_admit_result result,
@@ -290,10 +345,15 @@ static enum apus_dp_admit_result change_state(struct apus_dp_inbox *inbox,
 		apus_dp_inbox_record(inbox, a, now, (struct apus_mono){INT64_MAX});
 	struct apus_dp_instance *i = instance_of(inbox, a);
 	const bool disposes = a->change & APUS_DP_DISPOSE;
+	enum apus_dp_refusal why;
 
 	if (!a->has_data) {
-		if (!i || (!i->ever_stored && apus_dp_instance_withheld(&h->instances, i) == 0))
-			i = claim_unseen(inbox, a, i, now);
+		if (!i || (!i->ever_stored && apus_dp_instance_withheld(&h->instances, i) == 0)) {
+			if (!wants_unseen(inbox, a))
+				i = claim_unseen(inbox, a, i, now);
+			else if (!i && !(i = add_unseen(inbox, a, &record, out)))
+				return out->result;
+		}
 		if (!i)
 			return APUS_DP_IGNORED;
 		if (disposes && inbox->options.exclusive &&
@@ -301,6 +361,10 @@ static enum apus_dp_admit_result change_state(struct apus_dp_inbox *inbox,
 			result = APUS_DP_REJECTED_OWNERSHIP;
 	}
 	if (result == APUS_DP_NOTICE) {
+		if (disposes && (why = room_for_dispose(inbox, a, i))) {
+			out->instance = apus_dp_history_handle(i);
+			return apus_dp_inbox_refuse(inbox, a, why, out);
+		}
 		apus_dp_late_flush(inbox, i, disposes ? NONE : a->match_slot, now);
 		if (inbox->sets && apus_dp_arrival_is_in_set(a))
 			return apus_dp_sets_withhold(inbox, a, i, &record, out);
@@ -313,6 +377,25 @@ static enum apus_dp_admit_result change_state(struct apus_dp_inbox *inbox,
 		record.change &= APUS_DP_UNREGISTER;
 	out->available |= apus_dp_history_change(h, i, &record, a->marks);
 	return result;
+}
+
+/* Admits the dispose of a change that has a sample too. A filter or the lifespan rejects only the sample. */
+static enum apus_dp_admit_result admit_disposing(struct apus_dp_inbox *inbox,
+						 const struct apus_dp_arrival *a, uint32_t steps,
+						 struct apus_mono now,
+						 struct apus_dp_admission *out)
+{
+	/* The time-based filter would let a later sample replace this one. */
+	const enum apus_dp_admit_result result =
+		admit_data(inbox, a, steps & ~APUS_DP_STEP_RATE, now, out);
+	struct apus_dp_arrival dispose = *a;
+
+	if (result <= APUS_DP_NOTICE || result == APUS_DP_REJECTED_OWNERSHIP)
+		return change_state(inbox, a, result, now, out);
+	if (result != APUS_DP_REJECTED_FILTER && result != APUS_DP_EXPIRED)
+		return result;
+	dispose.has_data = false;
+	return change_state(inbox, &dispose, APUS_DP_NOTICE, now, out);
 }
 
 enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
@@ -332,6 +415,9 @@ enum apus_dp_admit_result apus_dp_admit(struct apus_dp_inbox *inbox,
 		apus_dp_history_purge(&inbox->history, now);
 	if (steps & APUS_DP_STEP_SET && (out->result = apus_dp_sets_follow(inbox, a, now, out)))
 		return out->result;
+	if (APUS_UNLIKELY(a->change & APUS_DP_DISPOSE) && a->has_data &&
+	    inbox->history.options.keeps_disposes)
+		return out->result = admit_disposing(inbox, a, steps, now, out);
 	out->result =
 		APUS_LIKELY(a->has_data) ? admit_data(inbox, a, steps, now, out) : APUS_DP_NOTICE;
 	if (APUS_UNLIKELY(a->change) &&

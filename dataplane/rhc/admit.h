@@ -102,6 +102,7 @@ struct apus_dp_admission {
 	enum apus_dp_admit_result result;
 	enum apus_dp_refusal refusal; /* the limit that was reached, if any */
 	bool available;               /* there is something new to read */
+	bool is_lost;                 /* a dispose whose instance has no name or no room */
 	bool keeps_slot;              /* the history has taken the arrival's slot_ref over */
 	apus_instance instance;       /* with REFUSED, if known */
 };
@@ -200,6 +201,8 @@ struct apus_dp_inbox {
 	struct apus_mono repeats_since;
 	/* Judges a canonical key. NULL unless the reader has a watch list on a member of the key. */
 	const struct apus_dp_predicate *watch_list;
+	/* Rejects a canonical key if the filter rejects every sample with that key. May be NULL. */
+	const struct apus_dp_predicate *key_filter;
 	struct apus_dp_set *sets; /* by match slot; NULL unless coherent */
 	uint64_t lapsed; /* entries that time, a departure or a filter change has made readable */
 	struct apus_dp_inbox_options options;

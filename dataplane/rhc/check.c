@@ -4,6 +4,13 @@
 
 #define NONE APUS_DP_NONE
 
+static bool is_notice(const struct apus_dp_history *h, uint32_t idx)
+{
+	const struct apus_dp_instance *i = apus_dp_history_instance(h, &h->entries[idx]);
+
+	return i->has_invalid && idx == i->last;
+}
+
 /* The list by reception is doubly linked, and has exactly the entries that the history counts. */
 static void check_order(const struct apus_dp_history *h)
 {
@@ -18,8 +25,8 @@ static void check_order(const struct apus_dp_history *h)
 		apus_invariant(e->stamp <= *h->stamp);
 		apus_invariant(prev == NONE || h->options.by_source ||
 			       h->entries[prev].stamp < e->stamp);
-		samples += e->valid_data;
-		invalid += !e->valid_data;
+		samples += !is_notice(h, idx);
+		invalid += is_notice(h, idx);
 	}
 	apus_invariant(h->last == prev && h->sample_count == samples &&
 		       h->invalid_count == invalid);
@@ -79,11 +86,12 @@ static void check_related(const struct apus_dp_history *h)
 	}
 }
 
-static void check_instance(const struct apus_dp_history *h, const struct apus_dp_instance *i)
+/* Returns the number of its entries that count against max_samples. */
+static uint32_t check_instance(const struct apus_dp_history *h, const struct apus_dp_instance *i)
 {
 	const struct apus_dp_instances *t = &h->instances;
 	const uint32_t own = apus_dp_instance_idx(i);
-	uint32_t samples = 0, prev = NONE;
+	uint32_t samples = 0, counted = 0, prev = NONE;
 
 	for (uint32_t idx = i->first; idx != NONE;
 	     prev = idx, idx = h->entries[idx].instance_next) {
@@ -91,7 +99,10 @@ static void check_instance(const struct apus_dp_history *h, const struct apus_dp
 
 		apus_invariant(e->place == APUS_DP_ENTRY_STORED && e->instance_idx == own &&
 			       e->instance_prev == prev);
-		apus_invariant(e->valid_data != (i->has_invalid && idx == i->last));
+		apus_invariant(is_notice(h, idx) ? !e->valid_data
+						 : e->valid_data || apus_dp_history_is_kept_dispose(
+									    h, &e->record));
+		counted += !is_notice(h, idx);
 		samples += e->valid_data;
 	}
 	apus_invariant(i->last == prev && i->sample_count == samples && i->selected == 0);
@@ -108,6 +119,7 @@ static void check_instance(const struct apus_dp_history *h, const struct apus_dp
 	apus_invariant((uint8_t)(t->epoch - i->epoch) < APUS_DP_EVENTS_MAX + t->event_count);
 	apus_invariant(!h->is_indexed || (t->occupied[own / 64] >> own % 64 & 1) == (prev != NONE));
 	apus_invariant(apus_dp_instances_find(t, apus_dp_instances_key(t, i), i->key_bytes) == i);
+	return counted;
 }
 
 void apus_dp_history_check(struct apus_dp_history *h)
@@ -125,9 +137,8 @@ void apus_dp_history_check(struct apus_dp_history *h)
 	for (const struct apus_dp_instance *i = t->items; i < t->items + t->keys.used; i++) {
 		if (!i->handle)
 			continue;
-		check_instance(h, i);
+		samples += check_instance(h, i);
 		instances++;
-		samples += i->sample_count;
 		idle += apus_dp_instance_is_in(i, APUS_DP_IDLE);
 		pins += i->pins;
 	}

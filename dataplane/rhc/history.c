@@ -185,7 +185,7 @@ bool apus_dp_history_in_order(const struct apus_dp_history *h,
 		return !apus_dp_history_displaces(h, instance) ||
 		       apus_dp_source_order(&h->entries[instance->first].record, record) < 0;
 	last = &h->entries[instance->last];
-	if (!last->valid_data)
+	while (!last->valid_data)
 		last = &h->entries[last->instance_prev];
 	return apus_dp_source_order(&last->record, record) < 0;
 }
@@ -205,10 +205,24 @@ uint32_t apus_dp_history_later(const struct apus_dp_history *h, const struct apu
 
 /* ---- storing -------------------------------------------------------------------------------- */
 
+/* Makes the notice of an instance a queued entry if it is a kept dispose, and if that leaves room for
+ * `following` more. Returns false otherwise. */
+static bool try_queue_notice(struct apus_dp_history *h, struct apus_dp_instance *i,
+			     uint32_t following)
+{
+	if (!apus_dp_history_is_kept_dispose(h, &h->entries[i->last].record) ||
+	    h->sample_count + h->withheld_count + following >= h->options.max_samples)
+		return false;
+	i->has_invalid = false;
+	h->invalid_count--;
+	h->sample_count++;
+	return true;
+}
+
 void apus_dp_history_activate(struct apus_dp_history *h, struct apus_dp_instance *i,
 			      uint32_t match_slot)
 {
-	if (i->has_invalid)
+	if (i->has_invalid && !try_queue_notice(h, i, 1))
 		apus_dp_history_remove(h, i->last);
 	if (i->state != APUS_STATE_ALIVE) {
 		struct apus_dp_instance_cold *c = apus_dp_instance_cold(&h->instances, i);
@@ -223,14 +237,14 @@ void apus_dp_history_activate(struct apus_dp_history *h, struct apus_dp_instance
 	apus_dp_instances_settle(&h->instances, i);
 }
 
-/* Adds the entry without data that reports the state of the instance. A state change cannot be
+/* Adds the entry without data that reports the state of the instance. A notice cannot be
  * refused, so the entry may exceed the budget; the number of instances bounds the excess. */
 static void report_state(struct apus_dp_history *h, struct apus_dp_instance *i,
 			 const struct apus_dp_record *record, const struct apus_dp_marks *marks)
 {
 	uint32_t idx;
 
-	if (i->has_invalid)
+	if (i->has_invalid && !try_queue_notice(h, i, 0))
 		apus_dp_history_remove(h, i->last);
 	if (!apus_dp_history_reserve(h) && !apus_dp_history_refill(h, NULL))
 		return;
@@ -239,16 +253,19 @@ static void report_state(struct apus_dp_history *h, struct apus_dp_instance *i,
 	h->entries[idx].record.slot_ref = NONE;
 	h->entries[idx].record.expires_at.ns = INT64_MAX;
 	apus_dp_history_link(h, i, idx, NONE, false);
+	(void)try_queue_notice(h, i, 0);
 }
 
 bool apus_dp_history_change(struct apus_dp_history *h, struct apus_dp_instance *i,
 			    const struct apus_dp_record *record, const struct apus_dp_marks *marks)
 {
 	struct apus_dp_instances *t = &h->instances;
-	const bool disposes = record->change & APUS_DP_DISPOSE && i->ever_stored &&
-			      i->state != APUS_STATE_DISPOSED;
+	const bool disposes = apus_dp_history_is_kept_dispose(h, record) ||
+			      (record->change & APUS_DP_DISPOSE && i->ever_stored &&
+			       i->state != APUS_STATE_DISPOSED);
 	bool was_last = false;
 
+	i->ever_stored |= disposes;
 	apus_dp_history_tick(h, record->reception_time);
 	if (record->change & APUS_DP_UNREGISTER) {
 		if (i->owner == record->match_slot)

@@ -13,8 +13,12 @@
  * A *withheld* entry waits outside the history and pins its instance: for its coherent set (sets.c), for
  * the time-based filter (late.c), or as a last value (last_value.c).
  *
- * An entry without data reports that an instance was disposed or lost its last writer. It does not
- * count against the limits. An instance has at most one, and new data removes it.
+ * An entry without data reports that an instance was disposed or lost its last writer. Such a *notice*
+ * does not count against the limits. An instance has at most one, and new data removes it.
+ *
+ * A history that *keeps disposes* queues each dispose like a sample: the entry counts against max_samples,
+ * and stays until it is taken. A dispose that finds no room and cannot wait is a notice until the next
+ * entry of its instance comes, which then needs room for both.
  *
  * KEEP_LAST displaces the oldest sample of the same instance at `depth`, and also at max_samples if
  * the instance has a sample to give up. Otherwise a full history refuses the new sample.
@@ -40,6 +44,7 @@ enum apus_dp_refusal {
 
 struct apus_dp_history_options {
 	bool keep_all;
+	bool keeps_disposes; /* needs keep_all */
 	bool by_source;   /* destination order: by source time, then writer, then sequence number */
 	bool by_instance; /* an access returns the samples of an instance together */
 	bool grows;       /* entries are allocated as they are needed, from instances.budget */
@@ -101,8 +106,8 @@ struct apus_dp_history {
 	struct apus_dp_sample *entries;
 	uint32_t first, last; /* by reception */
 	uint32_t free_first;
-	uint32_t sample_count;   /* entries with data */
-	uint32_t invalid_count;  /* entries without */
+	uint32_t sample_count;   /* entries with data, and queued disposes */
+	uint32_t invalid_count;  /* notices */
 	uint32_t withheld_count; /* counted against max_samples */
 	uint32_t loan_count;
 	bool purges;      /* a purge delay is set */
@@ -156,6 +161,21 @@ static inline bool apus_dp_history_is_timed(const struct apus_dp_history *h)
 }
 
 /* ---- entries -------------------------------------------------------------------------------- */
+
+static inline bool apus_dp_history_is_kept_dispose(const struct apus_dp_history *h,
+						   const struct apus_dp_record *record)
+{
+	return APUS_UNLIKELY(record->change & APUS_DP_DISPOSE) && h->options.keeps_disposes;
+}
+
+/** The instance state that an entry shows. A kept dispose stays one when a new value follows it. */
+static inline uint8_t apus_dp_history_state_of(const struct apus_dp_history *h,
+					       const struct apus_dp_sample *e)
+{
+	return apus_dp_history_is_kept_dispose(h, &e->record)
+		       ? (uint8_t)APUS_STATE_DISPOSED
+		       : apus_dp_history_instance(h, e)->state;
+}
 
 static inline const struct apus_dp_sample_extra *
 apus_dp_history_extra(const struct apus_dp_history *h, const struct apus_dp_sample *e)
@@ -314,9 +334,11 @@ static APUS_ALWAYS_INLINE void apus_dp_history_unlink(struct apus_dp_history *h,
 	if (APUS_LIKELY(e->valid_data)) {
 		i->sample_count--;
 		h->sample_count--;
-	} else {
+	} else if (i->has_invalid && own_next == APUS_DP_NONE) {
 		i->has_invalid = false;
 		h->invalid_count--;
+	} else {
+		h->sample_count--;
 	}
 	if (APUS_UNLIKELY(h->is_indexed))
 		apus_dp_index_remove(h, idx);
@@ -327,6 +349,17 @@ void apus_dp_history_remove(struct apus_dp_history *h, uint32_t idx);
 
 /* ---- storing -------------------------------------------------------------------------------- */
 
+/** True if max_samples leaves no room for another entry of `instance` (NULL: of a new one). */
+static APUS_ALWAYS_INLINE bool apus_dp_history_is_full(const struct apus_dp_history *h,
+						       const struct apus_dp_instance *instance)
+{
+	const bool has_unqueued =
+		instance && APUS_UNLIKELY(instance->has_invalid) &&
+		apus_dp_history_is_kept_dispose(h, &h->entries[instance->last].record);
+
+	return h->sample_count + h->withheld_count + has_unqueued >= h->options.max_samples;
+}
+
 /** Which limit, if any, refuses a sample of `instance` (NULL: of a new one). Changes nothing. */
 static APUS_ALWAYS_INLINE enum apus_dp_refusal
 apus_dp_history_room(const struct apus_dp_history *h, const struct apus_dp_instance *instance,
@@ -336,7 +369,7 @@ apus_dp_history_room(const struct apus_dp_history *h, const struct apus_dp_insta
 		return APUS_DP_REFUSED_INSTANCES;
 	if (instance && !h->options.keep_all && instance->sample_count > 0)
 		return APUS_DP_REFUSED_NOT;
-	if (h->sample_count + h->withheld_count >= h->options.max_samples)
+	if (apus_dp_history_is_full(h, instance))
 		return APUS_DP_REFUSED_SAMPLES;
 	if (instance &&
 	    instance->sample_count + apus_dp_instance_withheld(&h->instances, instance) >=
@@ -395,7 +428,7 @@ void apus_dp_history_raise_floor(struct apus_dp_history *h, struct apus_dp_insta
 /* ---- instance states ------------------------------------------------------------------------ */
 
 /** Applies the record's dispose or unregister. An unregister ends the registration and ownership of
- *  the record's writer. `marks` may be NULL. Returns true if the state has changed. */
+ *  the record's writer. `marks` may be NULL. Returns true if there is something new to read. */
 bool apus_dp_history_change(struct apus_dp_history *h, struct apus_dp_instance *i,
 			    const struct apus_dp_record *record, const struct apus_dp_marks *marks);
 

@@ -37,7 +37,7 @@ struct apus_dp_instance {
 	bool view_new : 1;      /* not accessed since it was born or reborn */
 	bool ever_stored : 1;   /* false: the application has not been shown the instance */
 	uint8_t listed : 3;     /* a bit for each enum apus_dp_list */
-	bool has_invalid : 1;   /* its last entry has no data */
+	bool has_invalid : 1;   /* its last entry is a notice; history.h */
 	bool has_cold : 1;      /* its cold part is initialised */
 	bool is_reborn : 1;     /* its generation counts are not 0 */
 	uint32_t owner;         /* match slot, or APUS_DP_NONE */

@@ -157,7 +157,7 @@ static enum apus_dp_refusal room(struct apus_dp_history *h, const struct apus_dp
 {
 	if (!i && !apus_dp_instances_room(&h->instances, a->key_bytes))
 		return APUS_DP_REFUSED_INSTANCES;
-	if (h->sample_count + h->withheld_count >= h->options.max_samples)
+	if (apus_dp_history_is_full(h, i))
 		return APUS_DP_REFUSED_SAMPLES;
 	if (h->options.keep_all && a->has_data && i &&
 	    i->sample_count + apus_dp_instance_cold(&h->instances, i)->withheld_count >=

@@ -99,7 +99,7 @@ static unsigned class_of(const struct apus_dp_history *h, const struct apus_dp_s
 {
 	const struct apus_dp_instance *i = apus_dp_history_instance(h, e);
 
-	return (unsigned)((i->state >> 1) * 4 + !i->view_new * 2 + !e->read);
+	return (unsigned)((apus_dp_history_state_of(h, e) >> 1) * 4 + !i->view_new * 2 + !e->read);
 }
 
 /* A bit for each of the three states of a class, in the order of `gains`. */

@@ -12,7 +12,7 @@ bool apus_dp_select_wants(const struct apus_dp_history *h, const struct apus_dp_
 {
 	const struct apus_dp_instance *i = apus_dp_history_instance(h, e);
 
-	return (!s->instance_states || s->instance_states & i->state) &&
+	return (!s->instance_states || s->instance_states & apus_dp_history_state_of(h, e)) &&
 	       (!s->sample_states || s->sample_states & (e->read ? 1 : 2)) &&
 	       (!s->view_states || s->view_states & (i->view_new ? 1 : 2)) &&
 	       (!s->stamp_max || e->stamp <= s->stamp_max) &&

@@ -168,7 +168,7 @@ def test_a_dispose_keeps_the_log(rig):
     lines = resume(rig, "--count", 5).wait().lines()
     equal([line["seq"] for line in lines], [1, 2, 3, 4, 1])
     equal(lines[3]["state"], "disposed")
-    equal(numbers(rig.subscribe("Square", 1, "--type", "ShapeType", qos=LOG).wait()), [3])
+    equal(numbers(rig.subscribe("Square", 2, "--type", "ShapeType", qos=LOG).wait()), [3])  # and the dispose
 
 
 def test_a_start_from_a_time(rig):

@@ -50,6 +50,10 @@ int apus_ctl_compile_for(struct apus_participant *p, const struct apus_reader *r
 			 const char *type_name, const char *expression,
 			 const char *const *parameters, uint32_t count,
 			 struct apus_dp_predicate **predicate_out, struct apus_filter_error *error);
+/** Gives that filter (may be NULL) a filter of keys, if the reader gets the disposes of unknown instances. */
+int apus_ctl_add_key_filter(const struct apus_participant *p, const struct apus_reader *r,
+			    const char *expression, const char *const *parameters, uint32_t count,
+			    struct apus_dp_predicate *predicate);
 /** The name of a filter that the application has not named. */
 void apus_ctl_generate_filter_name(const struct apus_reader *r, const char *topic,
 				   char name_out[APUS_WIRE_NAME_BYTES + 1]);

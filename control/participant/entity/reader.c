@@ -45,6 +45,7 @@ static void configure_reader(struct apus_participant *p, struct apus_reader *r,
 	c->inbox.lifespan_ns = qos->lifespan_ns;
 	c->inbox.coherent = qos->coherent_access;
 	h->keep_all = qos->history == APUS_KEEP_ALL;
+	h->keeps_disposes = h->keep_all && c->reliable;
 	h->depth = qos->depth;
 	h->max_samples = qos->max_samples;
 	h->max_samples_per_instance = qos->max_samples_per_instance;
@@ -216,6 +217,9 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 	if (rc != 0)
 		return rc;
 	rc = make_dp_reader(p, r, o, qos, kind.sink);
+	if (rc == 0)
+		rc = apus_ctl_add_key_filter(p, r, o->filter_expression, o->filter_parameters,
+					     o->filter_parameter_count, predicate);
 	if (rc != 0) {
 		apus_ctl_filter_free(predicate);
 		return rc;

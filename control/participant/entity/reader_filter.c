@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Compiles a reader's filter, and changes it while the reader lives. */
 #include "base/error.h"
-#include "control/filter/filter.h"
+#include "control/filter/keys.h"
 #include "control/filter/pool.h"
 #include "control/participant/builtin/builtin.h"
 #include "control/participant/builtin/refilter.h"
@@ -52,6 +52,12 @@ static int compile_custom(struct apus_participant *p, const struct apus_reader *
 				   topic, r->filter_class, apus_strerror(rc));
 }
 
+static bool uses_builtin_sql(const struct apus_participant *p, const struct apus_reader *r)
+{
+	return !p->config.disable_builtin_sql &&
+	       strcmp(r->filter_class, APUS_CTL_FILTER_CLASS) == 0;
+}
+
 int apus_ctl_compile_for(struct apus_participant *p, const struct apus_reader *r, const char *topic,
 			 const char *type_name, const char *expression,
 			 const char *const *parameters, uint32_t count,
@@ -62,12 +68,30 @@ int apus_ctl_compile_for(struct apus_participant *p, const struct apus_reader *r
 
 	if (apus_ctl_check_parameters(topic, expression, parameters, count) != 0)
 		return APUS_EINVAL;
-	if (!expression ||
-	    (!p->config.disable_builtin_sql && strcmp(r->filter_class, APUS_CTL_FILTER_CLASS) == 0))
+	if (!expression || uses_builtin_sql(p, r))
 		return apus_ctl_domain_compile(p, r->type, expression, parameters, count,
 					       predicate_out, error);
 	*predicate_out = NULL;
 	return compile_custom(p, r, topic, &source, predicate_out, error);
+}
+
+int apus_ctl_add_key_filter(const struct apus_participant *p, const struct apus_reader *r,
+			    const char *expression, const char *const *parameters, uint32_t count,
+			    struct apus_dp_predicate *predicate)
+{
+	struct apus_ctl_filter_limits limits = apus_ctl_domain_filter_limits(p);
+	struct apus_dp_predicate *key_filter;
+	int rc;
+
+	if (!predicate || !uses_builtin_sql(p, r) || r->dp->config.sink ||
+	    !r->dp->config.inbox.history.keeps_disposes)
+		return 0;
+	limits.predicate_count = apus_ctl_config_limit(&p->config, &p->config.filter_predicates);
+	rc = apus_ctl_filter_compile_key_part(r->type, expression, parameters, count, &limits,
+					      &key_filter);
+	if (rc == 0)
+		apus_dp_predicate_set_key_filter(predicate, key_filter);
+	return rc;
 }
 
 void apus_ctl_generate_filter_name(const struct apus_reader *r, const char *topic,
@@ -217,6 +241,9 @@ int64_t apus_ctl_reader_set_filter(struct apus_reader *reader, const char *expre
 		p, reader, reader->topic,
 		apus_wire_record_text(reader->endpoint->record, reader->endpoint->record->type),
 		expression, parameters, parameter_count, &predicate, error_out);
+	if (rc == 0 && (rc = apus_ctl_add_key_filter(p, reader, expression, parameters,
+						     parameter_count, predicate)))
+		apus_ctl_filter_free(predicate);
 	if (rc != 0) {
 		pthread_mutex_unlock(&p->lock);
 		return rc;

@@ -289,13 +289,14 @@ void apus_dp_durable_forget_replaced(struct apus_dp_reader_state *s,
 			apus_dp_last_value_forget(&s->reader->inbox, i, other->slot);
 }
 
-/* Admission ignores the dispose of an unknown instance, but the application may have had that instance before
+/* Admission may ignore the dispose of an unknown instance, but the application may have had that instance before
  * its restart. Returns false if there is no room for it. */
 static bool recall_instance(struct apus_dp_reader *r, const struct apus_dp_arrival *a,
 			    struct apus_dp_instance *i)
 {
-	if (!r->durable.has_past || a->has_data || !(a->change & APUS_DP_DISPOSE) ||
-	    (i && i->ever_stored) || (!a->key && r->key_plan->max_bytes) ||
+	if (!r->durable.has_past || r->inbox.history.options.keeps_disposes || a->has_data ||
+	    !(a->change & APUS_DP_DISPOSE) || (i && i->ever_stored) ||
+	    (!a->key && r->key_plan->max_bytes) ||
 	    apus_dp_inbox_is_unwatched(&r->inbox, a->key, a->key_bytes))
 		return true;
 	i = i ? i : apus_dp_instances_insert(&r->inbox.history.instances, a->key, a->key_bytes);
@@ -325,10 +326,16 @@ static void admit_apart(struct apus_dp_reader *r, struct apus_dp_arrival a, stru
 	if (apus_dp_admit(&r->inbox, &a, now, out) == APUS_DP_REFUSED ||
 	    !find_instance(r, &dispose, key))
 		return;
+	/* The writer does not offer the change again once its sample is in. */
+	dispose.reliable &= !out->keeps_slot;
 	dispose.has_data = false;
 	dispose.slot_ref = APUS_DP_NONE;
-	apus_dp_admit(&r->inbox, &dispose, now, &more);
+	if (apus_dp_admit(&r->inbox, &dispose, now, &more) == APUS_DP_REFUSED) {
+		out->result = more.result;
+		out->refusal = more.refusal;
+	}
 	out->available |= more.available;
+	out->is_lost |= more.is_lost;
 }
 
 /* Admits a change that is next in its origin, or the latest of its instance. `i` may be NULL. */

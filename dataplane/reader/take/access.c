@@ -243,7 +243,7 @@ static APUS_ALWAYS_INLINE bool emit(struct apus_dp_reader *r, struct apus_dp_wal
 		return false;
 	}
 	take->count++;
-	describe(h, e, apus_dp_history_handle(i), i->state, info);
+	describe(h, e, apus_dp_history_handle(i), apus_dp_history_state_of(h, e), info);
 	if (!apus_dp_walk_lend(h, walk, i, idx)) {
 		if (!is_loan)
 			apus_dp_history_unpin(h, i);

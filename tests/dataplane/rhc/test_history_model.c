@@ -30,6 +30,7 @@ struct model_sample {
 	uint32_t key, dgc, nwgc, loans, token;
 	int64_t expires;
 	bool read, in_history;
+	bool is_dispose, is_queued; /* with keeps_disposes */
 };
 
 struct model_key {
@@ -46,7 +47,7 @@ static struct model {
 	uint64_t clock, displaced, displaced_lost, expired, pruned;
 	uint32_t loans;
 	bool slot_used[SLOTS];
-	bool keep_all;
+	bool keep_all, keeps_disposes;
 } m;
 
 static bool released[SLOTS]; /* since the model last looked */
@@ -98,6 +99,8 @@ static uint32_t all_samples(void)
 
 	for (uint32_t key = 0; key < KEYS; key++)
 		n += key_samples(key, true);
+	for (uint32_t i = 0; i < m.count; i++)
+		n += m.samples[i].in_history && m.samples[i].is_queued;
 	return n;
 }
 
@@ -134,13 +137,14 @@ static void model_remove(uint32_t idx)
 		model_forget(idx);
 }
 
-/** Index of the oldest sample of a key with or without data, or MODEL_MAX. */
+/** Index of the oldest sample of a key with data, or of its notice, or MODEL_MAX. */
 static uint32_t model_oldest(uint32_t key, bool with_data)
 {
 	for (uint32_t i = 0; i < m.count; i++) {
 		const struct model_sample *s = &m.samples[i];
 
-		if (s->key == key && s->in_history && (s->slot != APUS_DP_NONE) == with_data)
+		if (s->key == key && s->in_history && (s->slot != APUS_DP_NONE) == with_data &&
+		    !s->is_queued)
 			return i;
 	}
 	return MODEL_MAX;
@@ -160,11 +164,20 @@ static void model_append(uint32_t key, uint32_t slot, int64_t expires)
 	model_settle(key);
 }
 
+static bool has_unqueued_dispose(uint32_t key)
+{
+	const uint32_t idx = model_oldest(key, false);
+
+	return idx != MODEL_MAX && m.samples[idx].is_dispose;
+}
+
 static void model_drop_notice(uint32_t key)
 {
 	uint32_t idx = model_oldest(key, false);
 
-	if (idx != MODEL_MAX)
+	if (has_unqueued_dispose(key) && all_samples() < MAX_SAMPLES)
+		m.samples[idx].is_queued = true;
+	else if (idx != MODEL_MAX)
 		model_remove(idx);
 }
 
@@ -180,7 +193,7 @@ static enum apus_dp_refusal model_room(uint32_t key)
 		return APUS_DP_REFUSED_INSTANCES;
 	if (!m.keep_all && own > 0)
 		return APUS_DP_REFUSED_NOT;
-	if (all_samples() == MAX_SAMPLES)
+	if (all_samples() + has_unqueued_dispose(key) >= MAX_SAMPLES)
 		return APUS_DP_REFUSED_SAMPLES;
 	return own == PER_INSTANCE ? APUS_DP_REFUSED_PER_INSTANCE : APUS_DP_REFUSED_NOT;
 }
@@ -231,11 +244,13 @@ static bool model_dispose(uint32_t key)
 {
 	struct model_key *k = &m.keys[key];
 
-	if (!k->ever_stored || k->state == APUS_STATE_DISPOSED)
+	if (!m.keeps_disposes && (!k->ever_stored || k->state == APUS_STATE_DISPOSED))
 		return false;
 	k->state = APUS_STATE_DISPOSED;
 	model_drop_notice(key);
 	model_append(key, APUS_DP_NONE, INT64_MAX);
+	m.samples[m.count - 1].is_dispose = m.keeps_disposes;
+	m.samples[m.count - 1].is_queued = m.keeps_disposes && all_samples() < MAX_SAMPLES;
 	return true;
 }
 
@@ -327,12 +342,17 @@ static void step_notice(struct apus_dp_history *h, int64_t now)
 	}
 }
 
+static uint8_t model_state(const struct model_sample *e)
+{
+	return e->is_dispose ? APUS_STATE_DISPOSED : m.keys[e->key].state;
+}
+
 static bool model_wants(const struct apus_dp_select *s, uint32_t key, const struct model_sample *e)
 {
 	const struct model_key *k = &m.keys[e->key];
 
 	return e->in_history && (key == KEYS || key == e->key) &&
-	       (!s->instance_states || (s->instance_states & k->state)) &&
+	       (!s->instance_states || (s->instance_states & model_state(e))) &&
 	       (!s->sample_states || (s->sample_states & (e->read ? 1 : 2))) &&
 	       (!s->view_states || (s->view_states & (k->view_new ? 1 : 2)));
 }
@@ -346,7 +366,7 @@ static void compare_loan(const struct history_loan *loan, const struct model_sam
 	assert_int_equal(loan->generations.disposed, s->dgc);
 	assert_int_equal(loan->generations.no_writers, s->nwgc);
 	assert_int_equal(loan->read_before, s->read);
-	assert_int_equal(loan->instance_state, k->state);
+	assert_int_equal(loan->instance_state, model_state(s));
 	assert_int_equal(loan->view_new, k->view_new);
 }
 
@@ -469,10 +489,11 @@ static void compare_totals(const struct apus_dp_history *h)
 		assert_false(released[i]); /* the model has let go of all the history has */
 }
 
-static void run(bool keep_all, uint64_t seed)
+static void run(bool keep_all, bool keeps_disposes, uint64_t seed)
 {
 	struct apus_dp_history_options o = {
 		.keep_all = keep_all,
+		.keeps_disposes = keeps_disposes,
 		.depth = DEPTH,
 		.max_samples = MAX_SAMPLES,
 		.max_samples_per_instance = PER_INSTANCE,
@@ -486,6 +507,7 @@ static void run(bool keep_all, uint64_t seed)
 	memset(&m, 0, sizeof(m));
 	memset(released, 0, sizeof(released));
 	m.keep_all = keep_all;
+	m.keeps_disposes = keeps_disposes;
 	rng_state = seed;
 	for (int64_t now = 1; now <= 100000; now++) {
 		switch (rnd(20)) {
@@ -517,15 +539,22 @@ static void run(bool keep_all, uint64_t seed)
 static void keep_last_like_the_model(void **state)
 {
 	(void)state;
-	run(false, 0x9e3779b97f4a7c15);
-	run(false, 88172645463325252u);
+	run(false, false, 0x9e3779b97f4a7c15);
+	run(false, false, 88172645463325252u);
 }
 
 static void keep_all_like_the_model(void **state)
 {
 	(void)state;
-	run(true, 0x9e3779b97f4a7c15);
-	run(true, 88172645463325252u);
+	run(true, false, 0x9e3779b97f4a7c15);
+	run(true, false, 88172645463325252u);
+}
+
+static void kept_disposes_like_the_model(void **state)
+{
+	(void)state;
+	run(true, true, 0x9e3779b97f4a7c15);
+	run(true, true, 88172645463325252u);
 }
 
 int main(void)
@@ -533,6 +562,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(keep_last_like_the_model),
 		cmocka_unit_test(keep_all_like_the_model),
+		cmocka_unit_test(kept_disposes_like_the_model),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -139,7 +139,7 @@ static inline int history_access(struct apus_dp_history *h, const struct apus_dp
 						   .generations =
 							   apus_dp_history_extra(h, e)->generations,
 						   .instance = apus_dp_history_handle(i),
-						   .instance_state = i->state,
+						   .instance_state = apus_dp_history_state_of(h, e),
 						   .read_before = e->read,
 						   .view_new = i->view_new};
 		out[count++].unfinished_idx =
