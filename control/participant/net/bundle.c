@@ -61,9 +61,8 @@ static void send_all(struct apus_ctl_bundler *b)
 	apus_dp_wheel_cancel(&b->worker->wheel, &b->timer);
 }
 
-static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
+static void on_timer(struct apus_dp_timer *timer, struct apus_mono)
 {
-	(void)now;
 	send_all((void *)((char *)timer - offsetof(struct apus_ctl_bundler, timer)));
 }
 
