@@ -124,7 +124,7 @@ endforeach
 # A desk's feed: a program for each carrier.
 desk_carriers = {'hand': [['desk/hand.c', 'desk/flat.c'], []]}
 if have_idl
-  desk_carriers += {'apus': [['desk/apus.c', apus_idl.process('desk/types.idl')], []]}
+  desk_carriers += {'apus': [['desk/apus.c', 'desk/flat.c', apus_idl.process('desk/types.idl')], []]}
 endif
 if 'aeron' in routes_kinds
   desk_carriers += {'aeron': [['desk/aeron.c', 'desk/flat.c'], [bench_aeron]]}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One pinned thread drives the worker, and takes the samples of two publishers. They come through
+ * One pinned thread drives the worker, and takes the samples of two publishers from an event queue. They come through
  * shared memory or io_uring, so a turn of the loop that finds nothing makes no system call.
  * The loop publishes a circle for each square. Its writes make no system call either: the next poll sends them.
  * Usage: pinned_loop [CORE]. Give it an isolated core; by default it stays where it has started.
@@ -13,7 +13,6 @@
 #include <time.h>
 
 #define COUNT     2000
-#define BATCH     64
 #define TIMEOUT_S 30
 
 static struct apus_participant *join(void)
@@ -32,29 +31,28 @@ static struct apus_participant *join(void)
 	return participant;
 }
 
-static int loop(struct apus_participant *participant, struct apus_reader *reader,
+static int loop(struct apus_participant *participant, struct apus_event_queue *queue,
 		struct apus_writer *writer)
 {
 	const time_t end = time(NULL) + TIMEOUT_S;
-	struct apus_shape shapes[BATCH];
-	struct apus_sample_info infos[BATCH];
 	int count = 0, red = 0;
 
 	while (count < COUNT) {
-		int n;
+		const struct apus_event *events;
+		const int n = apus_event_queue_take(queue, &events);
 
-		apus_worker_poll(participant, 0);
-		n = apus_take_many(reader, shapes, infos, BATCH);
 		if (n < 0 || time(NULL) > end)
 			return n < 0 ? n : APUS_ETIMEDOUT;
 		for (int i = 0; i < n; i++) {
-			const int rc = infos[i].valid_data ? apus_write(writer, &shapes[i]) : 0;
+			const struct apus_shape *shape = events[i].value; /* NULL: no sample */
+			const int rc = shape ? apus_write(writer, shape) : 0;
 
 			if (rc != 0)
 				return rc;
-			count += infos[i].valid_data;
-			red += infos[i].valid_data && strcmp(shapes[i].color, "RED") == 0;
+			count += shape != NULL;
+			red += shape && strcmp(shape->color, "RED") == 0;
 		}
+		apus_worker_poll(participant, 0);
 	}
 	(void)printf("%d samples, %d of them red\n", count, red);
 	return 0;
@@ -64,6 +62,7 @@ int main(int argc, char **argv)
 {
 	const long core = argc > 1 ? strtol(argv[1], NULL, 10) : sched_getcpu();
 	struct apus_participant *participant;
+	struct apus_event_queue *queue;
 	struct apus_reader *reader;
 	struct apus_writer *writer;
 	struct apus_qos qos;
@@ -91,7 +90,11 @@ int main(int argc, char **argv)
 	if (rc == 0)
 		rc = apus_writer_new(participant, &circles, &writer);
 	if (rc == 0)
-		rc = loop(participant, reader, writer);
+		rc = apus_event_queue_create(participant, &queue);
+	if (rc == 0)
+		rc = apus_event_queue_add(queue, reader, NULL);
+	if (rc == 0)
+		rc = loop(participant, queue, writer);
 	if (rc != 0)
 		(void)fprintf(stderr, "pinned_loop: %s\n", apus_strerror(rc));
 	apus_participant_destroy(participant);

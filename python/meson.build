@@ -13,7 +13,7 @@ if not have_python
   subdir_done()
 endif
 python_lib = static_library('apus_python', 'native/endpoint.c', 'native/from_python.c', 'native/handle.c',
-  'native/event.c', 'native/loan.c', 'native/process.c',
+  'native/event.c', 'native/event_queue.c', 'native/loan.c', 'native/process.c',
   'native/module.c', 'native/node.c', 'native/participant.c', 'native/recording.c', 'native/status.c',
   'native/take.c', 'native/to_python.c', 'native/write.c', recording_sources,
   c_args: '-fno-plt', include_directories: root, implicit_include_directories: false,

@@ -23,6 +23,7 @@ static const struct {
 static struct apus_participant *participant;
 static struct apus_writer *writers[DESK_TOPICS_MAX];
 static struct apus_reader *readers[DESK_TOPICS_MAX];
+static struct apus_event_queue *queue;
 static struct apus_waitset *waitset;
 /* Sorted by condition. */
 static struct member {
@@ -120,6 +121,14 @@ static void add_waitset(void)
 	qsort(members, (size_t)desk.topic_count, sizeof(*members), by_condition);
 }
 
+static void add_queue(void)
+{
+	must(apus_event_queue_create(participant, &queue));
+	for (int topic = 0; topic < desk.topic_count; topic++)
+		must(apus_event_queue_add(queue, readers[topic], NULL));
+	desk.reads_alone = true;
+}
+
 static void poll_and_rest(void)
 {
 	carrier_poll();
@@ -143,6 +152,8 @@ void carrier_open(bool is_reader)
 	}
 	if (is_reader && desk.has_waitset)
 		add_waitset();
+	if (is_reader && desk.call < DESK_VALUES)
+		add_queue();
 }
 
 void carrier_match(bool is_reader)
@@ -220,10 +231,35 @@ static void take(struct apus_reader *reader)
 			(const void *)(values + (size_t)i * kinds[desk.type].type->size_bytes));
 }
 
+/* A queue has no instances, so the loop looks each symbol up, as the references do. */
+static void take_events(void)
+{
+	const struct apus_event *events;
+	int count;
+
+	if (desk.call == DESK_SLEEP)
+		(void)apus_event_queue_wait(queue, 10 * NS_PER_MS);
+	count = must(apus_event_queue_take(queue, &events));
+	for (int i = 0; i < count; i++) {
+		const void *value = events[i].value;
+
+		if (!value)
+			continue;
+		flat_find_symbol(desk.type == DESK_BOOK
+					 ? ((const struct desk_Book *)value)->symbol
+					 : ((const struct desk_Quote *)value)->symbol);
+		desk_arrived(value);
+	}
+}
+
 void carrier_read(void)
 {
 	struct apus_condition *ready[DESK_TAKE_MAX];
 
+	if (queue) {
+		take_events();
+		return;
+	}
 	for (int topic = 0; !waitset && topic < desk.topic_count; topic++)
 		take(readers[topic]);
 	for (int i = 0, count = waitset ? apus_waitset_wait(waitset, ready, DESK_TAKE_MAX, 0) : 0;

@@ -27,7 +27,8 @@ static const char usage[] =
 	"  --route shm|udp|port  --type tick|quote|book|page  --topics N  --burst N (the mean)\n"
 	"  --rate N | --flood  --ms N  --warm-up MS  --cores A,B  --netns A,B\n"
 	"  --set NAME=VALUE, or NAME=WRITER'S|READER'S\n"
-	"  for Apus: --call values|infos|next|loans  --last  --depth N  --filter  --standby  --waitset\n";
+	"  for Apus: --call queue|sleep|values|infos|next|loans  --last  --depth N  --filter  --standby\n"
+	"  with takes: --waitset\n";
 
 struct desk_options desk = {.topic_count = 1, .rate = 100000, .burst = 1};
 
@@ -151,7 +152,8 @@ static void subscribe(void)
 	uint64_t reported = 0;
 
 	for (uint32_t reads = 0; !newest || newest != shared->last_number; reads++) {
-		if (desk.route != DESK_SHM || desk.has_waitset || reads % READS_FOR_A_POLL == 0)
+		if (!desk.reads_alone &&
+		    (desk.route != DESK_SHM || desk.has_waitset || reads % READS_FOR_A_POLL == 0))
 			carrier_poll();
 		carrier_read();
 		if (desk.is_flood && newest - reported >= REPORT_EVERY)
@@ -265,7 +267,9 @@ static void parse(int argc, char **argv)
 			namespaces[1] = optarg;
 			break;
 		case 'y': desk.type = CHOICE("tick", "quote", "book", "page"); break;
-		case 'l': desk.call = CHOICE("values", "infos", "next", "loans"); break;
+		case 'l':
+			desk.call = CHOICE("queue", "sleep", "values", "infos", "next", "loans");
+			break;
 		case 't': desk.topic_count = number(optarg, 1, DESK_TOPICS_MAX); break;
 		case 'a': desk.rate = number(optarg, 100, 5000000); break;
 		case 'b': desk.burst = number(optarg, 1, 1000); break;
@@ -288,7 +292,7 @@ static void parse(int argc, char **argv)
 		default: refuse();
 		}
 	}
-	if (optind < argc)
+	if (optind < argc || (desk.has_waitset && desk.call < DESK_VALUES))
 		refuse();
 }
 

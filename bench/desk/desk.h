@@ -19,8 +19,8 @@
 
 enum desk_type { DESK_TICK, DESK_QUOTE, DESK_BOOK, DESK_PAGE };
 enum desk_route { DESK_SHM, DESK_UDP, DESK_PORT };
-/** apus_take_many() without and with infos, apus_take_next(), and apus_take(). */
-enum desk_call { DESK_VALUES, DESK_INFOS, DESK_NEXT, DESK_LOANS };
+/** An event queue, polled or awaited; apus_take_many() without and with infos; apus_take_next(); apus_take(). */
+enum desk_call { DESK_QUEUE, DESK_SLEEP, DESK_VALUES, DESK_INFOS, DESK_NEXT, DESK_LOANS };
 
 struct desk_options {
 	int type; /* enum desk_type */
@@ -29,6 +29,7 @@ struct desk_options {
 	int is_flood; /* each burst follows the poll after the one before */
 	uint32_t
 		window; /* set by a carrier without flow control: the most samples that a flood has under way */
+	bool reads_alone; /* set by a carrier whose carrier_read() needs no carrier_poll() */
 	const char *settings[16]; /* of this side */
 	/* Only Apus has the rest. */
 	int call;       /* enum desk_call */
@@ -66,6 +67,8 @@ void desk_arrived(const struct desk_head *sample);
 const void *flat_encode(const struct desk_event *event, uint32_t *bytes_out);
 /** Follows the sending of that message. */
 void flat_sent(void);
+/** Looks up the symbol of a sample whose type has one. */
+void flat_find_symbol(const char symbol[DESK_SYMBOL_BYTES]);
 /** Copies a message out of the carrier's memory, and calls desk_arrived(). */
 void flat_deliver(const void *message, size_t bytes);
 

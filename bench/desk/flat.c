@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define LEVEL_BYTES 16
+#define NAME_BYTES  9 /* tell all symbols apart; a decoder need not clear the rest */
 #define TABLE_BITS  14
 static_assert(1 << TABLE_BITS >= 2 * DESK_SYMBOLS, "linear probing needs free places");
 
@@ -18,7 +19,7 @@ struct message {
 
 static struct message outgoing;
 
-static void count_symbol(const struct message *m)
+void flat_find_symbol(const char symbol[DESK_SYMBOL_BYTES])
 {
 	static struct {
 		char symbol[DESK_SYMBOL_BYTES];
@@ -28,12 +29,12 @@ static void count_symbol(const struct message *m)
 
 	if (desk.type != DESK_QUOTE && desk.type != DESK_BOOK)
 		return;
-	memcpy(&at, m->symbol, sizeof(at));
+	memcpy(&at, symbol, sizeof(at));
 	at = at * UINT64_C(0x9e3779b97f4a7c15) >> (64 - TABLE_BITS);
-	while (table[at].count && memcmp(table[at].symbol, m->symbol, sizeof(m->symbol)) != 0)
+	while (table[at].count && memcmp(table[at].symbol, symbol, NAME_BYTES) != 0)
 		at = (at + 1) % (1 << TABLE_BITS);
 	if (table[at].count++ == 0)
-		memcpy(table[at].symbol, m->symbol, sizeof(m->symbol));
+		memcpy(table[at].symbol, symbol, NAME_BYTES);
 }
 
 const void *flat_encode(const struct desk_event *event, uint32_t *bytes_out)
@@ -55,7 +56,7 @@ const void *flat_encode(const struct desk_event *event, uint32_t *bytes_out)
 
 void flat_sent(void)
 {
-	count_symbol(&outgoing);
+	flat_find_symbol(outgoing.symbol);
 }
 
 void flat_deliver(const void *message, size_t bytes)
@@ -63,7 +64,7 @@ void flat_deliver(const void *message, size_t bytes)
 	static struct message incoming;
 
 	memcpy(&incoming, message, bytes);
-	count_symbol(&incoming);
+	flat_find_symbol(incoming.symbol);
 	desk_arrived(&incoming.head);
 }
 

@@ -9,7 +9,7 @@ import plot
 from compare import Column, Group, Link, Result, Row, settings
 
 HAND, FRAMES, AERON, APUS = "by hand", "bare frames", "Aeron", "Apus"
-BY_POLL, WAITSET, URING = f"{APUS}, send.thread = worker", f"{APUS}, waitset", f"{APUS}, io_uring, send.thread = worker"
+BY_POLL, TAKES, URING = f"{APUS}, send.thread = worker", f"{APUS}, takes", f"{APUS}, io_uring, send.thread = worker"
 BURSTS = ["--burst", "8"]
 ROUTES = {"shared memory": "shm", "UDP": "udp"}
 PORTS = ("memif", "AF_XDP")
@@ -48,14 +48,17 @@ UDP = {
 PORT = {name: SHARED_MEMORY[name]
         for name in (TICKS, LEADING, "quotes in bursts, 64 topics", "books in bursts, 16 topics", FLOOD)}
 # Further ways to read the leading feed in shared memory. The references have no counterpart.
+BY_TAKES = ["--call", "values"]
 VARIANTS = {
-    "infos": ["--call", "infos"],
-    "loans": ["--call", "loans"],
-    "apus_take_next()": ["--call", "next"],
-    "KEEP_LAST 1": ["--depth", "1"],
     "filter, deadline and standby": ["--filter", "--standby"],
-    "waitset": ["--waitset"],
     "worker thread": settings("worker.mode=spawned"),
+    "sleeping reader": ["--call", "sleep"],
+    "takes": BY_TAKES,
+    "takes with infos": ["--call", "infos"],
+    "takes of loans": ["--call", "loans"],
+    "apus_take_next()": ["--call", "next"],
+    "takes, KEEP_LAST 1": [*BY_TAKES, "--depth", "1"],
+    "takes by a waitset": [*BY_TAKES, "--waitset"],
 }
 
 
@@ -71,7 +74,7 @@ def contenders(transport: str, name: str, options: list[str], more: dict[str, li
 def over_port(port: str, name: str, build: str) -> list[Row]:
     device, link = (bench_transports.memif("desk"), None) if port == "memif" else (bench_transports.XDP, Link(True))
     topic, options = f"{port}, {name}", [*PORT[name], "--route", "port"]
-    ways: dict[str, list[str]] = {APUS: [], BY_POLL: settings("send.thread=worker"), WAITSET: ["--waitset"]}
+    ways: dict[str, list[str]] = {APUS: [], BY_POLL: settings("send.thread=worker"), TAKES: BY_TAKES}
     ours = options + settings(*bench_transports.over_port(device, build)[1])
     return [Row(topic, FRAMES, "desk_frames", options + settings("dpdk.port=" + device), modes=("stream",), link=link),
             *(Row(topic, label, "desk_apus", ours + words, FRAMES, ("stream",), link)
@@ -114,7 +117,7 @@ def name_at(rate: int) -> str:
 def manual_rows(build: str) -> list[Row]:
     """The rows of the manual's tables, and then the other rates of its plot."""
     return [*(row for row in rows(build)
-              if is_in_table(row.topic) and row.label in (HAND, FRAMES, AERON, APUS, BY_POLL, URING, WAITSET)),
+              if is_in_table(row.topic) and row.label in (HAND, FRAMES, AERON, APUS, BY_POLL, URING, TAKES)),
             *(row for transport in ROUTES for rate in RATES if rate != USUAL_RATE
               for row in contenders(transport, name_at(rate), [*QUOTES, "--rate", str(rate)], {}))]
 

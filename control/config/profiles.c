@@ -95,8 +95,9 @@ struct apus_profiles *apus_ctl_profiles_acquire(struct apus_profiles *set)
 	return set;
 }
 
-static void keep_node(void *)
+static void keep_node(void *profile)
 {
+	(void)profile;
 }
 
 void apus_ctl_profiles_release(struct apus_profiles *set)

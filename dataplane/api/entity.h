@@ -121,6 +121,7 @@ static inline size_t apus_dp_scratch_bytes(const struct apus_type *type)
 struct apus_reader {
 	struct apus_dp_reader *dp;
 	struct apus_dp_worker *worker;
+	struct apus_dp_member *member; /* NULL unless it is in an event queue */
 	const struct apus_type *type;
 	/* The arena of apus_take_next() and its like. A declared one lies directly after this struct. */
 	uint8_t *values;
@@ -264,6 +265,17 @@ static inline struct apus_mono apus_dp_access_time(const struct apus_dp_reader *
 		return apus_quick_mono(&r->worker->clock);
 	return r->inbox.history.instances.clock;
 }
+
+/** Keeps an event queue on its present worker. Returns true if that has been done before. Any thread. */
+static inline bool apus_dp_events_bind(struct apus_event_queue *q)
+{
+	/* Relaxed, both: the thread rule of apus_event_queue_add() orders a change of the worker. */
+	return atomic_load_explicit(&q->is_bound, memory_order_relaxed) ||
+	       atomic_exchange_explicit(&q->is_bound, true, memory_order_relaxed);
+}
+
+/** api/event_queue.c: true if a take would return events. Needs the worker lock. */
+bool apus_dp_events_are_ready(struct apus_event_queue *q);
 
 /** api/status.c: take the worker lock, and finish the endpoint's work in slices, with the scan of its
  *  deadlines. Other threads get the lock between the slices. Both return the time that they reach. */

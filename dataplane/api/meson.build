@@ -3,6 +3,7 @@ dataplane_sources += files(
   'common.c',
   'durable_reader.c',
   'durable_writer.c',
+  'event_queue.c',
   'group.c',
   'loan.c',
   'publisher.c',

@@ -89,6 +89,10 @@ int apus_reader_wait(struct apus_reader *reader, int64_t timeout_ns)
 		return apus_fail_argument();
 	if (!apus_dp_alive(reader->fork_count))
 		return APUS_ECLOSED;
+	if (reader->member)
+		return apus_fail(APUS_EINVAL,
+				 "reader \"%s\" is in an event queue; call apus_event_queue_wait()",
+				 reader->topic);
 	if (timeout_ns > 0)
 		pthread_testcancel(); /* a busy reader never sleeps */
 	apus_dp_reader_turn(reader);

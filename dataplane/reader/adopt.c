@@ -63,6 +63,8 @@ static void end_match(struct apus_dp_reader_state *s, bool has_parted, struct ap
 	follow_pulses(s, false);
 	if (!r->config.sink)
 		apus_dp_inbox_unmatch(&r->inbox, s->slot, now);
+	if (r->member)
+		apus_dp_member_unmatch(s, now);
 }
 
 static struct apus_dp_reader_state *begin_match(struct apus_dp_reader *r,
@@ -187,6 +189,8 @@ static struct apus_dp_reader_state *put_match(struct apus_dp_reader *r, uint32_t
 
 	if (idx < r->match_count && (*at)->match_id == m->match_id) {
 		o->has_new_strength |= refresh_match(*at, m, now);
+		if (r->member)
+			apus_dp_member_match(*at, false, now);
 		return *at;
 	}
 	s = begin_match(r, m, published);
@@ -197,6 +201,8 @@ static struct apus_dp_reader_state *put_match(struct apus_dp_reader *r, uint32_t
 	apus_dp_order_match(s);
 	memmove(at + 1, at, (r->match_count++ - idx) * sizeof(*at));
 	*at = s;
+	if (r->member)
+		apus_dp_member_match(s, true, now);
 	o->has_waiting_local |= s->local && r->worker->upcalls->has_backlog(
 						    apus_dp_worker_writer(r->worker, s->eid));
 	/* A reliable writer elsewhere may be waiting for the first ACKNACK. */

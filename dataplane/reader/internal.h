@@ -8,7 +8,7 @@
 #include "base/invariant.h"
 #include "dataplane/core/context.h"
 #include "dataplane/core/shm_match.h"
-#include "dataplane/reader/slot.h"
+#include "dataplane/reader/queue/queue.h"
 
 /** ACKNACKs to a writer that has sent no HEARTBEAT yet: soon after the match, then ever rarer. */
 #define APUS_DP_GREET_FIRST_NS (100 * APUS_NS_PER_MS)
@@ -29,11 +29,17 @@ static inline bool apus_dp_reader_is_selective(const struct apus_dp_reader *r)
 	return r->inbox.filter_generation || r->inbox.addressees;
 }
 
+/** The changes that wait for the application. */
+static inline uint32_t apus_dp_reader_waiting(const struct apus_dp_reader *r)
+{
+	return r->inbox.history.sample_count + (r->member ? apus_dp_member_count(r->member) : 0);
+}
+
 /** Less room than an eighth of the history would cost an exchange for every few samples
  *  (scene reader/room-in-portions, and little_room_is_told_once_nothing_moves). */
 static inline bool apus_dp_reader_is_little(const struct apus_dp_reader *r, uint32_t room)
 {
-	return room <= r->inbox.history.sample_count / 8;
+	return room <= apus_dp_reader_waiting(r) / 8;
 }
 
 /* ---- reader.c ------------------------------------------------------------------------------- */
@@ -147,10 +153,16 @@ int apus_dp_shm_drain(struct apus_dp_reader_state *s, struct apus_mono now);
 /** The application is about to sleep: the worker watches the reader's logs again. */
 void apus_dp_shm_end_taking(struct apus_dp_reader *r);
 
+/** The latest take was not earlier; 0: the application waits. */
+static inline struct apus_mono apus_dp_reader_tried_at(const struct apus_dp_reader *r)
+{
+	return r->member ? r->member->source.queue->tried_at : r->logs.tried_at;
+}
+
 /** True if the application has taken so lately that it will take again soon. */
 static inline bool apus_dp_reader_keeps_taking(const struct apus_dp_reader *r)
 {
-	return r->logs.tried_at.ns >= apus_dp_poller_taking_ns(&r->worker->poller);
+	return apus_dp_reader_tried_at(r).ns >= apus_dp_poller_taking_ns(&r->worker->poller);
 }
 
 /** take/noted.c: applies and empties a worker's notes (core/noted.h). Needs the worker lock. */
@@ -165,8 +177,18 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_find_noted(struct apus_dp_reader *
 
 /* ---- loss.c: the fast paths ----------------------------------------------------------------- */
 
-/** Books samples that no other writer or store can supply. Only loss.c and durable/ call it. */
-static inline void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
+/** Follows the booking of a loss, of a match or with NULL of none. */
+static inline void apus_dp_reader_tell_loss(struct apus_dp_reader *r,
+					    struct apus_dp_reader_state *s)
+{
+	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+	if (r->member)
+		apus_dp_member_note_losses(r->member, s);
+}
+
+/** Books samples that no other writer or store can supply. `s` is their match, or NULL. */
+static inline void apus_dp_reader_book_lost(struct apus_dp_reader *r,
+					    struct apus_dp_reader_state *s, uint64_t count)
 {
 	/* Forged losses must not make the total wrap. */
 	const uint64_t room = ~apus_counter_get(&r->inbox.counters.lost[APUS_DP_LOST_ON_THE_WAY]);
@@ -174,7 +196,13 @@ static inline void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t 
 	if (count == 0)
 		return;
 	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY, count < room ? count : room);
-	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+	apus_dp_reader_tell_loss(r, s);
+}
+
+/** The same for durable/, whose samples may come through any match. */
+static inline void apus_dp_reader_count_lost(struct apus_dp_reader *r, uint64_t count)
+{
+	apus_dp_reader_book_lost(r, NULL, count);
 }
 
 /** Adds what a writer's window has given up to the reader's total. */

@@ -360,8 +360,12 @@ enum apus_dp_admit_result apus_dp_reader_admit_now(struct apus_dp_reader_state *
 	 * (a_sample_without_a_source_time_is_as_new_as_its_arrival). */
 	if (steps & APUS_DP_STEP_ORDER && a->source_time.ns == APUS_WALL_NONE.ns)
 		a->source_time = apus_quick_wall(&r->worker->clock);
-	result = s->durable.is_on ? apus_dp_durable_admit(s, a, reception->now, &out)
-				  : apus_dp_admit(&r->inbox, a, reception->now, &out);
+	if (r->member && !apus_dp_match_keeps_instances(s, steps))
+		result = apus_dp_member_admit(s, a, reception->now, &out);
+	else if (s->durable.is_on)
+		result = apus_dp_durable_admit(s, a, reception->now, &out);
+	else
+		result = apus_dp_admit(&r->inbox, a, reception->now, &out);
 	if (steps & APUS_DP_STEP_SET && result != APUS_DP_REFUSED)
 		note_admitted(s, a, reception->now);
 	apus_dp_reader_note_flips(r);

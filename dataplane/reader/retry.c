@@ -96,7 +96,8 @@ static bool gathers_room(struct apus_dp_reader *r, uint32_t taken, struct apus_m
  * or when the promises lapse (scene reader/room-in-turns). A second promise of the same room is no turn. */
 void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, struct apus_mono now)
 {
-	const bool lapses = reader->match_count > 1 && reader->inbox.history.options.keep_all &&
+	const bool lapses = reader->match_count > 1 &&
+			    (reader->inbox.history.options.keep_all || reader->member) &&
 			    !apus_dp_reader_shares(reader, now);
 	const bool spare = taken && !lapses && spares_rings(reader);
 	bool waits = false, is_dealt_out = false;

@@ -7,6 +7,10 @@ uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader)
 	const struct apus_dp_history *h = &reader->inbox.history;
 	uint32_t limit = h->options.max_samples, used = h->sample_count + h->withheld_count;
 
+	if (reader->member) {
+		used += apus_dp_member_count(reader->member);
+		return reader->member->quota > used ? reader->member->quota - used : 0;
+	}
 	if (!h->options.keep_all)
 		return UINT32_MAX;
 	if (h->instances.options.key_bytes_max == 0 && h->options.max_samples_per_instance < limit)
@@ -25,7 +29,7 @@ uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct ap
 	const int64_t others = apus_dp_reader_shares(r, now) ? r->room.promised - s->promised : 0;
 	const int64_t firm =
 		others && r->room.firm && r->room.firm != s ? r->room.firm->promised : 0;
-	const int64_t least = apus_seq_max(room - firm - r->inbox.history.sample_count, 0);
+	const int64_t least = apus_seq_max(room - firm - apus_dp_reader_waiting(r), 0);
 
 	return (uint32_t)apus_seq_max(room - others,
 				      s->local || s->shm ? (least + (room > 1)) / 2 : least);

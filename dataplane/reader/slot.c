@@ -21,6 +21,27 @@ struct apus_dp_slot *apus_dp_slot_copy(struct apus_dp_reader *r, const uint8_t *
 	return slot;
 }
 
+struct apus_dp_slot *apus_dp_slot_of_key(struct apus_dp_reader *r, const uint8_t *key,
+					 uint32_t key_bytes)
+{
+	uint32_t room = 4 + 2 * key_bytes + 8 * r->key_plan->leaf_count; /* see key.h */
+	struct apus_dp_slot *slot;
+	int bytes;
+
+	if (r->pool.fixed_bytes && room > r->pool.fixed_bytes)
+		room = r->pool.fixed_bytes;
+	slot = apus_dp_slot_new(r, room);
+	if (!slot)
+		return NULL;
+	bytes = apus_wire_key_payload(r->key_plan, key, key_bytes, r->config.representation,
+				      apus_dp_slot_room(slot), room);
+	slot->bytes = (uint32_t)bytes;
+	if (bytes > 0)
+		return slot;
+	apus_dp_slot_release(r, slot);
+	return NULL;
+}
+
 /* Samples of one size come from one free list, and are copied alike. */
 APUS_NOINLINE size_t apus_dp_slots_copy(struct apus_dp_reader *r,
 					const struct apus_wire_sample *samples, size_t count,
@@ -147,7 +168,7 @@ bool apus_dp_lent_may_wait(const struct apus_dp_reader_state *s, uint32_t payloa
 	struct apus_dp_reader *r = s->reader;
 
 	return payload_bytes >= APUS_DP_BORROW_MIN_BYTES && borrowed_from(s->shm) &&
-	       !may_borrow_more(s) && !s->shm->ended && r->inbox.history.first != APUS_DP_NONE &&
+	       !may_borrow_more(s) && !s->shm->ended && apus_dp_reader_waiting(r) &&
 	       apus_dp_shm_in_pushes_back(s->shm) && apus_dp_reader_keeps_taking(r);
 }
 

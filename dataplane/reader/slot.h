@@ -98,6 +98,10 @@ struct apus_dp_slot *apus_dp_slot_new(struct apus_dp_reader *r, uint32_t bytes);
 struct apus_dp_slot *apus_dp_slot_copy(struct apus_dp_reader *r, const uint8_t *payload,
 				       uint32_t bytes);
 
+/** A slot with the key-only payload of a canonical key. NULL without memory. */
+struct apus_dp_slot *apus_dp_slot_of_key(struct apus_dp_reader *r, const uint8_t *key,
+					 uint32_t key_bytes);
+
 /** A borrowed slot for a payload of the match; NULL if the payload has to be copied. */
 struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_t ticket,
 					 const uint8_t *payload, uint32_t bytes);

@@ -40,6 +40,8 @@ void apus_dp_reader_raise(struct apus_dp_reader *reader)
 		apus_dp_roster_activate(reader);
 	apus_dp_watched_tell(&reader->watched, APUS_STATUS_DATA_AVAILABLE);
 	apus_dp_reader_raise_event(reader);
+	if (reader->member && reader->inbox.history.first != APUS_DP_NONE)
+		apus_dp_source_wake(&reader->member->source);
 }
 
 void apus_dp_reader_lower_event(struct apus_dp_reader *r)
@@ -80,7 +82,7 @@ void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes)
 	s->damaged = true;
 	apus_counter_add(&r->counters.too_large, 1);
 	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_TOO_LARGE, 1);
-	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+	apus_dp_reader_tell_loss(r, s);
 	if (warns(r, APUS_DP_REFUSED_NOT))
 		apus_warn(
 			"reader \"%s\": dropped a sample of %zu bytes, more than max_sample_bytes "
@@ -114,7 +116,7 @@ void apus_dp_reader_malformed(struct apus_dp_reader_state *s)
 
 	s->damaged = true;
 	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_MALFORMED, 1);
-	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
+	apus_dp_reader_tell_loss(r, s);
 	if (warns(r, APUS_DP_REFUSAL_KINDS))
 		apus_warn("reader \"%s\": dropped a sample of the %swriter " APUS_GUID_FORMAT
 			  " that does not fit the type%s",
@@ -140,6 +142,7 @@ static void warn_of_limit(const struct apus_dp_reader *r, enum apus_dp_refusal w
 	const struct apus_dp_history *h = &r->inbox.history;
 	const char *effect = is_dropped ? "dropped a sample" : "cannot accept a sample";
 	uint32_t value = why == APUS_DP_REFUSED_INSTANCES ? h->instances.options.capacity
+			 : r->member                      ? r->member->quota
 			 : why == APUS_DP_REFUSED_SAMPLES ? h->options.max_samples
 							  : h->options.max_samples_per_instance;
 	const char *limit = r->config.grows && !apus_budget_has_refused(r->pool.budget)
@@ -160,7 +163,7 @@ void apus_dp_reader_note_limit(struct apus_dp_reader *r, enum apus_dp_refusal wh
 			       apus_instance instance, bool is_dropped)
 {
 	/* A full KEEP_ALL history that holds a reliable writer back is flow control. */
-	bool is_normal = !is_dropped && r->inbox.history.options.keep_all &&
+	bool is_normal = !is_dropped && (r->inbox.history.options.keep_all || r->member) &&
 			 (why == APUS_DP_REFUSED_SAMPLES || why == APUS_DP_REFUSED_PER_INSTANCE);
 
 	r->room.last_refusal = (int)why;
@@ -256,12 +259,13 @@ void apus_dp_reader_replan(struct apus_dp_reader *r)
 	const bool has_separation = o->separation_ns > 0;
 
 	r->plan = (struct apus_dp_read_plan){
-		.may_bypass = o->history.by_instance &&
+		.may_bypass = o->history.by_instance && !r->member &&
 			      !apus_dp_subscriber_is_ordered(r->config.subscriber),
 		.may_gather = !o->coherent,
 		.may_leave = !has_separation && !r->config.subscriber,
 		.needs_walk = o->history.by_source || r->config.subscriber,
-		.is_queue = o->history.keep_all && r->key_plan->max_bytes == 0 && !has_separation};
+		.is_queue = o->history.keep_all && r->key_plan->max_bytes == 0 && !has_separation &&
+			    !r->member};
 	apus_dp_inbox_plan(&r->inbox);
 }
 
@@ -339,8 +343,8 @@ void apus_dp_reader_want_alarm(struct apus_dp_reader *reader, struct apus_mono n
 	bool is_timed = watches_deadlines(reader) || reader->inbox.peers.leased ||
 			reader->config.inbox.late;
 
-	reader->alarm.wanted =
-		is_timed && (reader->events.interest || reader->watched.mask & TIMED);
+	reader->alarm.wanted = is_timed && (reader->events.interest ||
+					    reader->watched.mask & TIMED || reader->member);
 	if (reader->alarm.wanted)
 		apus_dp_alarm_set(&reader->worker->alarms, &reader->alarm, next_due(reader, now));
 	else

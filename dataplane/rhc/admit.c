@@ -305,7 +305,7 @@ static struct apus_dp_instance *add_unseen(struct apus_dp_inbox *inbox,
 		return i;
 	if (has_key && inbox->sets && apus_dp_arrival_is_in_set(a)) {
 		out->result = apus_dp_sets_withhold(inbox, a, NULL, record, out);
-	} else if (has_key && a->reliable && (h->first != NONE || h->loan_count)) {
+	} else if (has_key && a->reliable && apus_dp_history_may_empty(h)) {
 		/* An instance can become idle only if the application has something to take or to return. */
 		out->result = apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_INSTANCES, out);
 	} else {

@@ -110,6 +110,7 @@ struct apus_dp_history {
 	uint32_t invalid_count;  /* notices */
 	uint32_t withheld_count; /* counted against max_samples */
 	uint32_t loan_count;
+	bool is_closed;   /* it counts as full, because its event queue is (reader/queue/queue.h) */
 	bool purges;      /* a purge delay is set */
 	bool is_purging;  /* a slice has not sufficed for the purges that are due */
 	bool any_expires; /* a sample with a finite lifespan has been stored */
@@ -357,7 +358,14 @@ static APUS_ALWAYS_INLINE bool apus_dp_history_is_full(const struct apus_dp_hist
 		instance && APUS_UNLIKELY(instance->has_invalid) &&
 		apus_dp_history_is_kept_dispose(h, &h->entries[instance->last].record);
 
-	return h->sample_count + h->withheld_count + has_unqueued >= h->options.max_samples;
+	return h->sample_count + h->withheld_count + has_unqueued >= h->options.max_samples ||
+	       h->is_closed;
+}
+
+/** True if the application can make room: it has something to take, or to return. */
+static inline bool apus_dp_history_may_empty(const struct apus_dp_history *h)
+{
+	return h->first != APUS_DP_NONE || h->loan_count || h->is_closed;
 }
 
 /** Which limit, if any, refuses a sample of `instance` (NULL: of a new one). Changes nothing. */

@@ -180,7 +180,7 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 
 	if (why) {
 		/* Room comes only if the application has something to take or to return. */
-		if (a->reliable && (h->first != NONE || h->loan_count))
+		if (a->reliable && apus_dp_history_may_empty(h))
 			return apus_dp_inbox_refuse(inbox, a, why, out);
 		break_set(inbox, set);
 		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, a->has_data);

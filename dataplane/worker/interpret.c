@@ -514,6 +514,8 @@ static APUS_ALWAYS_INLINE bool has_use_for_keys(const struct apus_dp_reader_stat
 {
 	const struct apus_dp_reader *r = s->reader;
 
+	if (r->member && !apus_dp_match_keeps_instances(s, r->inbox.peers.peers[s->slot].steps))
+		return false;
 	return r->key_plan && (r->inbox.peers.peers[s->slot].steps &
 			       (APUS_DP_STEP_KEY | APUS_DP_STEP_CONVERT)) == APUS_DP_STEP_KEY;
 }

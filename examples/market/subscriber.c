@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A subscriber to the quotes that pass a filter. It polls on one core. The feeds evaluate the filter,
+ * A subscriber to the quotes that pass a filter. It polls one event queue for all topics. The feeds evaluate the filter,
  * so other quotes never reach this process.
  *
  * Usage: subscriber CORE SECONDS FILTER. An empty filter passes all quotes.
@@ -9,24 +9,23 @@
 #include "quote.h"
 #include "setup.h"
 
-#define QUOTES_PER_TAKE 64
-
 static struct meter meter;
 
-/* Returns how many samples it has taken. One call for many is what keeps up with a fast feed. */
-static int take_quotes(struct apus_reader *reader)
+/* Returns how many events it has taken. The take polls the worker too. */
+static int take_quotes(struct apus_event_queue *queue)
 {
-	struct apus_sample_info infos[QUOTES_PER_TAKE];
-	struct Quote quotes[QUOTES_PER_TAKE];
-	const int count = apus_take_many(reader, quotes, infos, QUOTES_PER_TAKE);
+	const struct apus_event *events;
+	const int count = apus_event_queue_take(queue, &events);
 	const int64_t now = count ? now_ns() : 0;
 
 	must(count);
 	for (int i = 0; i < count; i++) {
-		if (!infos[i].valid_data)
+		const struct Quote *quote = events[i].value;
+
+		if (!quote)
 			continue;
-		meter_add(&meter, quotes[i].sent_ns, quotes[i].strength, now);
-		meter_note_symbol(&meter, quotes[i].symbol, quotes[i].sent_ns);
+		meter_add(&meter, quote->sent_ns, quote->strength, now);
+		meter_note_symbol(&meter, quote->symbol, quote->sent_ns);
 	}
 	return count;
 }
@@ -37,8 +36,8 @@ int main(int argc, char **argv)
 	struct apus_reader_options options = {
 		.size = sizeof(options), .type = &Quote_type, .qos = &qos};
 	struct apus_participant *participant;
-	struct apus_reader *readers[MARKET_TOPICS];
-	const int reader_count = topic_count();
+	struct apus_event_queue *queue;
+	struct apus_reader *reader;
 	int64_t end;
 
 	if (argc != 4) {
@@ -49,19 +48,17 @@ int main(int argc, char **argv)
 	apus_qos_reader_default(&qos);
 	set_market_qos(&qos);
 	options.filter_expression = *argv[3] ? argv[3] : NULL;
-	for (int i = 0; i < reader_count; i++) {
+	must(apus_event_queue_create(participant, &queue));
+	for (int i = 0; i < topic_count(); i++) {
 		options.topic = topic_name(i);
-		must(apus_reader_new(participant, &options, &readers[i]));
+		must(apus_reader_new(participant, &options, &reader));
+		must(apus_event_queue_add(queue, reader, NULL));
 	}
 
 	end = now_ns() + number_of(argv[2]) * SECOND;
 	for (int64_t now = now_ns(); now < end; now = now_ns()) {
-		int taken = 0;
-
-		for (int i = 0; i < reader_count; i++)
-			taken += take_quotes(readers[i]);
 		meter_report(&meter, now);
-		if (taken < QUOTES_PER_TAKE && apus_worker_poll(participant, 0) <= 0)
+		if (take_quotes(queue) == 0)
 			sched_yield(); /* not needed on a core that no other subscriber shares */
 	}
 	return apus_participant_destroy(participant);

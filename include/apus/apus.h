@@ -13,8 +13,9 @@
 #include <apus/log.h>         /* the causes of errors */
 
 /* Waiting for events. */
-#include <apus/status.h>  /* statuses and listeners */
-#include <apus/waitset.h> /* waiting for several entities */
+#include <apus/event_queue.h> /* one loop for many readers */
+#include <apus/status.h>      /* statuses and listeners */
+#include <apus/waitset.h>     /* waiting for several entities */
 
 /* Choosing what a reader gets. */
 #include <apus/filter.h>       /* SQL filters */

@@ -14,6 +14,7 @@
 #endif
 
 #include <apus/apus.h>
+#include <apus/cpp/event_queue.hpp>
 #include <apus/cpp/filter.hpp>
 #include <apus/cpp/listener.hpp>
 #include <apus/cpp/participant.hpp>

@@ -17,6 +17,7 @@ from ._callbacks import Callbacks
 from ._declare import model_of
 from ._entity import Announced, EndpointInfo, endpoints_of, listing
 from ._errors import InvalidError, NotFoundError, Timeout
+from ._event_queue import EventQueue
 from ._load import StrPath, import_type
 from ._loan import loanable
 from ._reader import Reader
@@ -150,6 +151,13 @@ class Participant(Announced):
             self._let_go(replier)
             _cycles.note(name, replier)
         return replier
+
+    def event_queue(self, *readers: Reader[Any]) -> EventQueue:
+        """Creates a queue that receives for these readers, and for those that are added later."""
+        queue = EventQueue(self)
+        for reader in readers:
+            queue.add(reader)
+        return queue
 
     def participants(self) -> list[ParticipantInfo]:
         """The participants that are known now, this one included."""

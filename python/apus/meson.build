@@ -8,8 +8,8 @@ python_package = [shared_module('_native', name_prefix: '', name_suffix: 'abi3.s
   dependencies: [apus_dep, recording_deps], link_args: python_link_args, install: true, install_dir: python_dir / 'apus',
   install_rpath: get_option('prefix') == '/usr' ? '' : get_option('prefix') / get_option('libdir'))]
 foreach name : ['__init__.py', '_arrays.py', '_arrow.py', '_callbacks.py', '_cast.py', '_compare.py', '_cycles.py', '_declare.py',
-                '_entity.py', '_errors.py', '_load.py', '_loan.py', '_model.py', '_native.pyi', '_participant.py',
-                '_pickling.py', '_process.py', '_reader.py', '_recording.py', '_scope.py', '_selection.py',
+                '_entity.py', '_errors.py', '_event_queue.py', '_load.py', '_loan.py', '_model.py', '_native.pyi',
+                '_participant.py', '_pickling.py', '_process.py', '_reader.py', '_recording.py', '_scope.py', '_selection.py',
                 '_service.py', '_tables.py', '_times.py', '_typeobject.py', '_values.py', '_waiting.py',
                 '_words.py', '_writer.py', 'py.typed']
   python_package += custom_target(input: name, output: name, command: ['cp', '@INPUT@', '@OUTPUT@'],

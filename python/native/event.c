@@ -105,13 +105,15 @@ static int fd_of(const struct handle *h)
 
 	if (h->kind == EVENT)
 		return e->notifier ? apus_notifier_fd(e->notifier) : apus_waitset_fd(e->waitset);
+	if (h->kind == EVENT_QUEUE)
+		return apus_event_queue_fd(h->entity);
 	return h->kind == READER ? apus_reader_fd(h->entity) : apus_participant_fd(h->entity);
 }
 
 /* Returns a duplicate, which stays valid if another thread closes the entity. */
 static PyObject *open_fd(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, PARTICIPANT | READER | EVENT);
+	struct handle *h = pin(handle, PARTICIPANT | READER | EVENT | EVENT_QUEUE);
 	int fd;
 
 	if (!h)

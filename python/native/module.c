@@ -73,17 +73,10 @@ static bool add_class(PyObject *module, PyType_Spec *spec, PyTypeObject **class_
 
 static bool fill(PyObject *module)
 {
-	PyMethodDef *const tables[] = {node_functions,
-				       participant_functions,
-				       endpoint_functions,
-				       status_functions,
-				       take_functions,
-				       write_functions,
-				       recording_functions,
-				       event_functions,
-				       loan_functions,
-				       process_functions,
-				       NULL};
+	PyMethodDef *const tables[] = {
+		node_functions,        participant_functions, endpoint_functions,  status_functions,
+		take_functions,        write_functions,       recording_functions, event_functions,
+		event_queue_functions, loan_functions,        process_functions,   NULL};
 	PyObject *errors = PyImport_ImportModule("apus._errors");
 
 	error_of = errors ? PyObject_GetAttrString(errors, "error_of") : NULL;

@@ -182,7 +182,8 @@ enum handle_kind {
 	REQUESTER = 8,
 	REPLIER = 16,
 	RECORDING = 32,
-	EVENT = 64
+	EVENT = 64,
+	EVENT_QUEUE = 128
 };
 
 /** An entity of the library. It is deleted once it is closed and no call, child or loan pins it. */
@@ -232,7 +233,11 @@ struct batch {
 extern PyType_Spec loan_spec;
 extern PyMethodDef participant_functions[], endpoint_functions[], status_functions[],
 	take_functions[], write_functions[], recording_functions[], event_functions[],
-	loan_functions[], process_functions[];
+	event_queue_functions[], loan_functions[], process_functions[];
+/** take.c: pins a handle, or raises the exception that an earlier take has postponed. */
+struct handle *pin_source(PyObject *handle, int kinds);
+/** take.c: keeps the present exception for the next take if this one has `count` > 0 results. Returns false if it stays raised. */
+bool postpone_error(struct handle *h, size_t count);
 /** take.c: the next sample with data; NULL without an exception if there is none now. */
 PyObject *take_one(PyObject *handle);
 /** recording.c: the next selected message, which is valid until the next call. */

@@ -144,7 +144,7 @@ static inline PyObject *next_object(struct handle *h, size_t wanted, bool has_in
 }
 
 /* A take that fails half way returns what it has, and the next take raises the exception. */
-static bool postpone_error(struct handle *h, size_t count)
+bool postpone_error(struct handle *h, size_t count)
 {
 	PyObject *kind, *trace;
 
@@ -159,7 +159,7 @@ static bool postpone_error(struct handle *h, size_t count)
 	return true;
 }
 
-static inline struct handle *pin_source(PyObject *handle, int kinds)
+struct handle *pin_source(PyObject *handle, int kinds)
 {
 	struct handle *h = pin(handle, kinds);
 

@@ -263,8 +263,9 @@ static void note_locked(struct database *d)
 	d->has_warned = true;
 }
 
-static int wait_for_lock(void *database, int)
+static int wait_for_lock(void *database, int attempts)
 {
+	(void)attempts;
 	note_locked(database);
 	sqlite3_sleep(BUSY_MS);
 	return 1;

@@ -66,6 +66,7 @@ if get_option('b_sanitize') == 'none'
 endif
 
 subdir('take')
+subdir('queue')
 subdir('write')
 subdir('threads')
 subdir('random')

@@ -23,5 +23,8 @@ test('cpp-accessors', executable('test_accessors', 'test_accessors.cc', 'check.c
     extra_args: ['--accessors', '-xfinal']),
   cpp_args: ['-Wshadow', '-Wconversion'], include_directories: root,
   override_options: ['optimization=0'], dependencies: apus_dep), suite: 'unit', timeout: 120)
+test('cpp-events', executable('test_events', 'test_events.cc', apus_idl.process('types.idl'),
+  apus_cpp.process('values.idl', extra_args: '-xfinal'), cpp_args: ['-Wshadow', '-Wconversion'], include_directories: root,
+  override_options: ['optimization=0'], dependencies: apus_dep), suite: 'unit', timeout: 120)
 test('cpp-udp', executable('test_udp', 'test_udp.cc', cpp_args: ['-Wshadow', '-Wconversion'],
   override_options: ['optimization=0'], dependencies: apus_dep), suite: 'unit', timeout: 120)

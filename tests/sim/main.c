@@ -35,6 +35,7 @@ static void usage(const char *program)
 	     "  --timing SEED   replace the scene's seed; with --runs, the first seed (101)\n"
 	     "  --fresh         --timing with $APUS_TEST_SEED, or else with the time\n"
 	     "  --safety        turn all goals off\n"
+	     "  --queues        let readers that keep all samples receive by event queues\n"
 	     "  --margins       print the goals that are met too\n"
 	     "  --trace         print each packet\n"
 	     "  --log           print the library's messages\n"
@@ -164,16 +165,14 @@ static void run_file(const char *path, const char *wanted)
 
 int main(int argc, char **argv)
 {
-	static const struct option known[] = {{"seed", 1, NULL, 's'},     {"file", 1, NULL, 'f'},
-					      {"trace", 0, NULL, 't'},    {"log", 0, NULL, 'l'},
-					      {"counters", 0, NULL, 'c'}, {"report", 0, NULL, 'r'},
-					      {"print", 0, NULL, 'p'},    {"with", 1, NULL, 'w'},
-					      {"without", 1, NULL, 'o'},  {"draw", 1, NULL, 'd'},
-					      {"cpu", 1, NULL, 'u'},      {"no-fork", 0, NULL, 'n'},
-					      {"runs", 1, NULL, 'R'},     {"timing", 1, NULL, 'T'},
-					      {"margins", 0, NULL, 'm'},  {"plant", 1, NULL, 'P'},
-					      {"fresh", 0, NULL, 'F'},    {"safety", 0, NULL, 'S'},
-					      {"help", 0, NULL, 'h'},     {0}};
+	static const struct option known[] = {
+		{"seed", 1, NULL, 's'},   {"file", 1, NULL, 'f'},     {"trace", 0, NULL, 't'},
+		{"log", 0, NULL, 'l'},    {"counters", 0, NULL, 'c'}, {"report", 0, NULL, 'r'},
+		{"print", 0, NULL, 'p'},  {"with", 1, NULL, 'w'},     {"without", 1, NULL, 'o'},
+		{"draw", 1, NULL, 'd'},   {"cpu", 1, NULL, 'u'},      {"no-fork", 0, NULL, 'n'},
+		{"runs", 1, NULL, 'R'},   {"timing", 1, NULL, 'T'},   {"margins", 0, NULL, 'm'},
+		{"plant", 1, NULL, 'P'},  {"fresh", 0, NULL, 'F'},    {"safety", 0, NULL, 'S'},
+		{"queues", 0, NULL, 'q'}, {"help", 0, NULL, 'h'},     {0}};
 	static char output[BUFSIZ];
 	const char *fresh = getenv("APUS_TEST_SEED");
 	char *seeds = NULL, *path = NULL;
@@ -203,6 +202,10 @@ int main(int argc, char **argv)
 			break;
 		case 'F': options.timing = fresh ? scene_number(fresh) : (int64_t)time(NULL); break;
 		case 'S': options.checks &= (UINT64_C(1) << FIRST_GOAL) - 1; break;
+		case 'q':
+			options.has_queues = true;
+			append(command, sizeof(command), "--queues");
+			break;
 		case 'm': options.margins = true; break;
 		case 'h': usage(argv[0]); _exit(0);
 		default: die("see --help");

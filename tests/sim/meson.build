@@ -75,4 +75,7 @@ foreach seeds : sim_is_slow ? ['3001-3200'] : ['1-200', '201-600', '601-1400']
   test('sim-seeds-' + seeds, sim, args: ['--seed', seeds, sim_is_slow ? '--safety' : '--runs=1'], timeout: 900,
     suite: ['unit', 'slow'] + {'1-200': [], '601-1400': ['extended', 'release']}.get(seeds, ['extended']))
 endforeach
+test('sim-queues', sim, args: ['--queues', '--safety', '--seed', sim_is_slow ? '3001-3060' : '1-200'], timeout: 900,
+  suite: ['unit', 'slow'])
+test('sim-shm-queues', sim_shm, args: ['--queues', '--seed', '1-10'], suite: ['stress', 'crash'], timeout: 600)
 subdir('failover')

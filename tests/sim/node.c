@@ -33,6 +33,8 @@ struct actor {
 	struct apus_publisher *publisher; /* of a writer of coherent sets */
 	struct groups *groups;            /* with ordered access, or else NULL */
 	struct apus_reader *reader;       /* while it is in those */
+	struct apus_event_queue *queue;   /* that the reader delivers to, or NULL */
+	int64_t lost;                     /* by the events of that queue */
 };
 
 /* A node's publisher and subscriber with ordered access. The thread of any reader takes the subscriber's
@@ -502,6 +504,53 @@ static void take_or_wait(struct actor *a, int64_t until_ns)
 		world_spend(owner->item->take);
 }
 
+/* A queue replaces no sample, and a new filter or a lifespan removes none from it. The checks expect those of takes. */
+static bool uses_queue(const struct actor *a)
+{
+	return options.has_queues && !a->groups && !a->item->depth && a->item->refilter == NEVER;
+}
+
+static void follow_event(struct actor *a, const struct apus_event *e)
+{
+	const struct apus_sample_info info = {e->writer, e->seq, e->source_time_ns,
+					      e->reception_time_ns};
+	const bool is_end = e->kind == APUS_EVENT_DISPOSED || e->kind == APUS_EVENT_UNREGISTERED;
+	const struct sample *sample = is_end ? e->key : e->value;
+
+	a->lost += e->kind == APUS_EVENT_LOST ? (int64_t)e->lost_count : 0;
+	if (!sample || !check(CONTENT, sample->key <= a->item->keys, a->item, "a key is wrong"))
+		return;
+	a->record->is_alive[sample->key] = !is_end;
+	if (is_end)
+		return;
+	pay_for_call(a->item, a->item->size);
+	memcpy(a->sample, sample, sample_type(a->item->parent)->size_bytes);
+	deliver(a, &info);
+	if (a->item->take > MS)
+		world_await(PROBING, MIN(now() + a->item->take, a->item->leave));
+	else
+		world_spend(a->item->take);
+}
+
+static void take_events_or_wait(struct actor *a, int64_t until_ns)
+{
+	const struct apus_event *events;
+	const int count = apus_event_queue_take(a->queue, &events);
+
+	check(CALLS, count >= 0, a->item, "%s", apus_last_error(count));
+	pay_for_call(a->item, 0);
+	for (int i = 0; i < count; i++)
+		follow_event(a, &events[i]);
+	if (!a->item->reliable)
+		note_room(a);
+	if (count > 0)
+		return;
+	a->record->lost = a->lost + is_planted(LOSS_COUNTS);
+	if (ledger->phase == RESTING)
+		read_deadlines(a->item, NULL, a->reader);
+	apus_event_queue_wait(a->queue, MAX(MIN(until_ns - now(), GLANCE_NS), 0));
+}
+
 static void run_reader(struct actor *a)
 {
 	const struct item *item = a->item;
@@ -525,6 +574,10 @@ static void run_reader(struct actor *a)
 	free((void *)list.keys);
 	a->record->guid = apus_reader_guid(reader);
 	a->reader = reader;
+	if (uses_queue(a)) {
+		must(item, apus_event_queue_create(a->participant, &a->queue));
+		must(item, apus_event_queue_add(a->queue, reader, NULL));
+	}
 	unlock_groups(a);
 	must(item, apus_reader_wait_matched(reader, first_peers(item, WRITER), APUS_INFINITE_NS));
 	a->record->state = PROBED;
@@ -540,11 +593,12 @@ static void run_reader(struct actor *a)
 		if (a->record->filter_changes)
 			confirm_filter(item, reader);
 		unlock_groups(a);
-		take_or_wait(a, MIN(change_ns, item->leave));
+		(a->queue ? take_events_or_wait : take_or_wait)(a, MIN(change_ns, item->leave));
 	}
 	if (options.counters)
 		apus_visit_reader_stats(reader, print_counter, (void *)item);
 	lock_groups(a);
+	apus_event_queue_destroy(a->queue);
 	apus_reader_destroy(reader);
 	a->reader = NULL;
 	unlock_groups(a);

@@ -8,7 +8,7 @@
 #include <stdatomic.h>
 
 extern struct options {
-	bool report, trace, log, counters, margins, stays_in_process;
+	bool report, trace, log, counters, margins, stays_in_process, has_queues;
 	int64_t runs;   /* 0: exactly one */
 	int64_t timing; /* -1: the default */
 	int64_t cpu_seconds;

@@ -8,8 +8,6 @@
  */
 #include "toolkit/mcap/source.h"
 
-#include "base/shared/heap.h"
-
 #include <inttypes.h>
 
 /* A span in memory. */
@@ -111,22 +109,34 @@ static size_t heap_count(const struct mcap_cursor *c)
 	return c->heap.bytes / sizeof(struct loaded);
 }
 
-static bool is_before(const void *heap, size_t i, size_t j)
+/* Swaps a child with its parent if the child is due first. */
+static bool promote(struct loaded *child, struct loaded *parent)
 {
-	const struct loaded *a = (const struct loaded *)heap + i, *b = (const struct loaded *)heap + j;
+	struct loaded was;
 
-	return a->next_ns != b->next_ns ? a->next_ns < b->next_ns : a->file_offset < b->file_offset;
+	if (child->next_ns != parent->next_ns ? child->next_ns > parent->next_ns
+					      : child->file_offset > parent->file_offset)
+		return false;
+	was = *parent;
+	*parent = *child;
+	*child = was;
+	return true;
 }
 
-static void swap(void *heap, size_t i, size_t j)
+static void sift_down(struct mcap_cursor *c)
 {
-	struct loaded *all = heap, was = all[i];
+	struct loaded *heap = heap_of(c);
 
-	all[i] = all[j];
-	all[j] = was;
+	for (size_t child = 1; child < heap_count(c); child = 2 * child + 1) {
+		const struct loaded *a = &heap[child], *b = a + 1;
+
+		if (child + 1 < heap_count(c))
+			child += b->next_ns != a->next_ns ? b->next_ns < a->next_ns
+							  : b->file_offset < a->file_offset;
+		if (!promote(&heap[child], &heap[(child - 1) / 2]))
+			break;
+	}
 }
-
-static const struct apus_heap_ops by_due_time = {is_before, swap};
 
 static void load(struct mcap_cursor *c, struct mcap_span *span)
 {
@@ -148,7 +158,9 @@ static void load(struct mcap_cursor *c, struct mcap_span *span)
 	}
 	c->loaded_bytes += memory_of(l);
 	*l = (struct loaded){0};
-	apus_heap_fix(&by_due_time, heap_of(c), heap_count(c), heap_count(c) - 1);
+	for (size_t i = heap_count(c) - 1; i > 0; i = (i - 1) / 2)
+		if (!promote(&heap_of(c)[i], &heap_of(c)[(i - 1) / 2]))
+			break;
 }
 
 /* Loads the spans that may hold the next message. */
@@ -205,7 +217,7 @@ bool mcap_cursor_next(struct mcap_cursor *c, struct mcap_message *message_out)
 		*first = first[heap_count(c) - 1];
 		c->heap.bytes -= sizeof(*first);
 	}
-	apus_heap_fix(&by_due_time, heap_of(c), heap_count(c), 0);
+	sift_down(c);
 	return true;
 }
 

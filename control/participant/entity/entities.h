@@ -13,6 +13,7 @@ struct apus_ctl_entities {
 	uint32_t row_count;        /* endpoints created in quick succession */
 	struct apus_publisher *publishers;
 	struct apus_subscriber *subscribers;
+	struct apus_event_queue *event_queues;
 	struct apus_ctl_filter_class *filter_classes;
 	struct apus_profiles *profiles; /* one reference, or NULL; constant, so it needs no lock */
 };

@@ -4,6 +4,7 @@ control_sources += files(
   'create.c',
   'dispose.c',
   'endpoint.c',
+  'event_queue.c',
   'filter.c',
   'fit.c',
   'groups.c',

@@ -9,6 +9,7 @@
 #include "control/participant/builtin/security.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/endpoint.h"
+#include "control/participant/entity/event_queue.h"
 #include "control/participant/entity/reader_kind.h"
 #include "control/participant/entity/reader_limits.h"
 #include "control/participant/entity/watch.h"
@@ -143,6 +144,8 @@ static int reader_record(struct apus_participant *p, struct apus_reader *r,
 static void unregister_reader(struct apus_reader *r)
 {
 	apus_dp_worker_take_turn(r->worker);
+	if (r->member)
+		apus_dp_member_leave(r->member);
 	apus_dp_worker_remove_reader(r->worker, r->dp);
 	if (r->first_use.target)
 		apus_dp_target_forget(r->first_use.target, &r->first_use);
@@ -255,7 +258,8 @@ static struct apus_reader *allocate_reader(struct apus_participant *p,
 
 static void free_reader(struct apus_reader *r)
 {
-	apus_dp_reader_destroy(r->dp);
+	if (!r->member || !apus_ctl_event_queue_retire(r))
+		apus_dp_reader_destroy(r->dp);
 	apus_dp_board_fini(&r->board);
 	apus_dp_free_values(r);
 	apus_ctl_watch_free(r->watch);

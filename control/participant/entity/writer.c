@@ -11,6 +11,7 @@
 #include "control/participant/builtin/security.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/endpoint.h"
+#include "control/participant/entity/event_queue.h"
 #include "control/participant/entity/writer_limits.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
@@ -385,6 +386,7 @@ void apus_ctl_domain_delete_entities(struct apus_participant *p,
 
 	while (p->writers)
 		destroy_writer(p->writers, &linger_until, lost_out);
+	apus_ctl_event_queues_destroy(p);
 	while (p->readers)
 		apus_reader_destroy(p->readers);
 	while (p->entities->publishers)

@@ -30,7 +30,7 @@
 /* Driven workers that one wait polls, at most; the others have to be polled by the application. */
 #define DRIVEN_MAX 16
 
-enum kind { GUARD, STATUS, READ, DATAGRAM };
+enum kind { GUARD, STATUS, READ, DATAGRAM, EVENTS };
 
 /* Held by whoever ends a condition, a waitset or the endpoint of a condition, so that two of these may go in
  * different threads at the same time. */
@@ -75,7 +75,8 @@ struct apus_condition {
 	struct apus_writer *writer;
 	struct apus_reader *reader;
 	struct apus_udp *udp;
-	uint32_t mask; /* of statuses; READ and DATAGRAM: data available */
+	struct apus_event_queue *events;
+	uint32_t mask; /* of statuses; for the other kinds, data available */
 	const struct apus_observer *observer;
 	struct apus_select select;
 	bool takes_any; /* READ: it has neither a selection nor a query */
@@ -248,6 +249,26 @@ int apus_udp_condition(struct apus_udp *udp, struct apus_condition **condition_o
 	return 0;
 }
 
+int apus_event_queue_condition(struct apus_event_queue *queue,
+			       struct apus_condition **condition_out)
+{
+	struct apus_condition *c;
+
+	if (!queue || !condition_out)
+		return apus_fail_argument();
+	if (!apus_dp_alive(queue->fork_count))
+		return APUS_ECLOSED;
+	c = new_condition(EVENTS);
+	if (!c)
+		return APUS_ENOMEM;
+	apus_dp_events_bind(queue);
+	c->events = queue;
+	c->mask = APUS_STATUS_DATA_AVAILABLE;
+	enlist(c, queue->participant, &queue->conditions);
+	*condition_out = c;
+	return 0;
+}
+
 int apus_guard_condition(struct apus_condition **condition_out)
 {
 	struct apus_condition *c;
@@ -321,6 +342,10 @@ bool apus_condition_triggered(struct apus_condition *condition)
 		apus_dp_worker_take_data_turn(condition->udp->worker);
 		is = apus_dp_plain_has_datagram(condition->udp);
 		apus_dp_worker_end_turn(condition->udp->worker);
+	} else if (condition->events) {
+		apus_dp_worker_take_data_turn(condition->events->worker);
+		is = apus_dp_events_are_ready(condition->events);
+		apus_dp_worker_end_turn(condition->events->worker);
 	} else if (condition->writer || condition->reader) {
 		if (condition->writer)
 			apus_dp_writer_totals(condition->writer, condition->mask, totals);
@@ -365,6 +390,14 @@ static void watch_udp(struct apus_udp *udp, struct apus_dp_watch *watch, uint32_
 	apus_dp_worker_wake(udp->worker);
 }
 
+static void watch_events(struct apus_event_queue *q, struct apus_dp_watch *watch, uint32_t mask)
+{
+	apus_dp_worker_take_turn(q->worker);
+	apus_dp_watched_set(&q->watched, watch, mask);
+	apus_dp_events_end_taking(q);
+	apus_dp_worker_end_turn(q->worker);
+}
+
 /* Puts a watch on the condition's endpoint, or takes it off. Under the condition's lock. */
 static void set_watch(struct apus_condition *c, struct apus_dp_watch *watch, uint32_t mask)
 {
@@ -374,6 +407,8 @@ static void set_watch(struct apus_condition *c, struct apus_dp_watch *watch, uin
 		apus_ctl_domain_watch_reader(c->reader, watch, mask);
 	else if (c->udp)
 		watch_udp(c->udp, watch, mask);
+	else if (c->events)
+		watch_events(c->events, watch, mask);
 }
 
 /* Under the condition's lock. A condition is in few waitsets, a waitset may have thousands of conditions. */
@@ -392,6 +427,8 @@ static struct apus_dp_worker *worker_of(const struct apus_condition *c)
 		return c->writer->worker;
 	if (c->udp)
 		return c->udp->worker;
+	if (c->events)
+		return c->events->worker;
 	return c->reader ? c->reader->worker : NULL;
 }
 
@@ -531,6 +568,8 @@ static struct apus_participant *participant_of(const struct apus_condition *c)
 		return c->writer->participant;
 	if (c->udp)
 		return c->udp->participant;
+	if (c->events)
+		return c->events->participant;
 	return c->reader ? c->reader->participant : NULL;
 }
 
@@ -568,6 +607,7 @@ void apus_ctl_domain_conditions_end(struct apus_participant *p, struct apus_cond
 		c->writer = NULL;
 		c->reader = NULL;
 		c->udp = NULL;
+		c->events = NULL;
 		pthread_mutex_lock(&p->lock);
 		APUS_DLIST_REMOVE(c, next, link);
 		pthread_mutex_unlock(&p->lock);

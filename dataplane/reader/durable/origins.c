@@ -193,14 +193,34 @@ int64_t apus_dp_resume_time_of_latest(const struct apus_dp_resume *p, size_t cou
 	return high;
 }
 
+/* Visits the changes that the application has yet to take, oldest first. */
+static void visit_untaken(const struct apus_dp_reader *r, apus_dp_untaken_fn *visit, void *user)
+{
+	const struct apus_dp_history *h = &r->inbox.history;
+
+	if (r->member)
+		apus_dp_member_visit(r->member, visit, user);
+	for (uint32_t idx = h->first; idx != APUS_DP_NONE; idx = h->entries[idx].next) {
+		const struct apus_dp_sample *e = &h->entries[idx];
+
+		visit(user,
+		      apus_dp_identity_of(&e->record.writer, e->record.seq,
+					  &apus_dp_history_extra(h, e)->marks),
+		      e->record.source_time);
+	}
+}
+
+static void note_time(void *earliest_ns, struct apus_sample_identity, struct apus_wall source_time)
+{
+	if (source_time.ns != APUS_WALL_NONE.ns)
+		*(int64_t *)earliest_ns = apus_seq_min(*(int64_t *)earliest_ns, source_time.ns);
+}
+
 int64_t apus_dp_resume_untaken_time(const struct apus_dp_resume *p)
 {
-	const struct apus_dp_history *h = &p->reader->inbox.history;
 	int64_t time_ns = INT64_MAX;
 
-	for (uint32_t idx = h->first; idx != APUS_DP_NONE; idx = h->entries[idx].next)
-		if (h->entries[idx].record.source_time.ns != APUS_WALL_NONE.ns)
-			time_ns = apus_seq_min(time_ns, h->entries[idx].record.source_time.ns);
+	visit_untaken(p->reader, note_time, &time_ns);
 	return time_ns;
 }
 
@@ -213,25 +233,25 @@ static void visit_further(const struct apus_dp_resume_writer *w, apus_seq after,
 		visit(user, &(struct apus_feed_range){w->guid, after + 1, last});
 }
 
-/* Without `visit`, lowers each origin's `taken` to just below its first change in the history. With it,
+struct scan {
+	struct apus_dp_resume *resume;
+	apus_dp_taken_fn *visit;
+	void *user;
+};
+
+/* Without `visit`, lowers each origin's `taken` to just below its first untaken change. With it,
  * raises `taken` to its last such change, and visits the numbers in between. */
-static void scan_history(struct apus_dp_resume *p, apus_dp_taken_fn *visit, void *user)
+static void scan_change(void *user, struct apus_sample_identity id, struct apus_wall)
 {
-	const struct apus_dp_history *h = &p->reader->inbox.history;
+	const struct scan *scan = user;
+	struct apus_dp_resume_writer *w = apus_dp_resume_find(scan->resume, &id.guid);
 
-	for (uint32_t idx = h->first; idx != APUS_DP_NONE; idx = h->entries[idx].next) {
-		const struct apus_dp_sample *e = &h->entries[idx];
-		const struct apus_sample_identity id = apus_dp_identity_of(
-			&e->record.writer, e->record.seq, &apus_dp_history_extra(h, e)->marks);
-		struct apus_dp_resume_writer *w = apus_dp_resume_find(p, &id.guid);
-
-		if (!w || id.seq < 1 || id.seq > w->last)
-			continue;
-		if (visit)
-			visit_further(w, w->taken, id.seq - 1, visit, user);
-		w->taken =
-			visit ? apus_seq_max(w->taken, id.seq) : apus_seq_min(w->taken, id.seq - 1);
-	}
+	if (!w || id.seq < 1 || id.seq > w->last)
+		return;
+	if (scan->visit)
+		visit_further(w, w->taken, id.seq - 1, scan->visit, scan->user);
+	w->taken =
+		scan->visit ? apus_seq_max(w->taken, id.seq) : apus_seq_min(w->taken, id.seq - 1);
 }
 
 void apus_dp_resume_visit_taken(struct apus_dp_resume *p, int64_t from_ns, apus_dp_taken_fn *visit,
@@ -241,11 +261,11 @@ void apus_dp_resume_visit_taken(struct apus_dp_resume *p, int64_t from_ns, apus_
 
 	for (struct apus_dp_resume_writer *w = p->writers; w < end; w++)
 		w->taken = w->last;
-	scan_history(p, NULL, NULL);
+	visit_untaken(p->reader, scan_change, &(struct scan){p});
 	for (const struct apus_dp_resume_writer *w = p->writers; w < end; w++)
 		if (w->taken && w->time_ns >= from_ns)
 			visit(user, &(struct apus_feed_range){w->guid, 1, w->taken, w->time_ns});
-	scan_history(p, visit, user);
+	visit_untaken(p->reader, scan_change, &(struct scan){p, visit, user});
 	for (const struct apus_dp_resume_writer *w = p->writers; w < end; w++) {
 		visit_further(w, w->taken, w->last, visit, user);
 		for (uint32_t i = apus_ranges_search(&w->ahead, w->last + 1); i < w->ahead.count;

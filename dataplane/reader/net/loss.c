@@ -18,7 +18,7 @@ void apus_dp_reader_lose(struct apus_dp_reader_state *s, uint64_t count)
 	if (r->durable.counts_holes || (r->durable.resume && s->durable.is_stream && !s->replaces))
 		apus_dp_resume_miss(r->durable.resume);
 	else
-		apus_dp_reader_count_lost(r, apus_dp_catchup_lose(s, count));
+		apus_dp_reader_book_lost(r, s, apus_dp_catchup_lose(s, count));
 }
 
 void apus_dp_reader_lost_local(struct apus_dp_reader_state *s)

@@ -80,6 +80,14 @@ static APUS_NOINLINE void note_undelivered(struct apus_dp_reader_state *s,
 	}
 }
 
+/* An event queue shows a loss at its place, so the numbers that a sample skips are booked in front of it. */
+static APUS_ALWAYS_INLINE void book_skipped(struct apus_dp_reader_state *s, apus_seq seq)
+{
+	if (APUS_UNLIKELY(!s->reliable && seq > s->net.window.next) && s->net.window.started)
+		apus_dp_window_give_up_below(&s->net.window, seq);
+	apus_dp_reader_note_lost(s);
+}
+
 /* Admits a run that is next in order, and moves the window. Returns how many samples the reader has
  * examined, which includes a refused one. */
 static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
@@ -94,6 +102,8 @@ static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
 	uint32_t done, examined;
 
 	apus_dp_reception_begin(r, now);
+	if (r->member)
+		book_skipped(s, samples[0].seq);
 	run->refused = s->net.window.refused;
 	receipt = apus_dp_reader_receive(s, run, &reception);
 	done = examined = receipt.count;

@@ -4,7 +4,8 @@
 
 #include <sys/param.h>
 
-#define RUN APUS_WIRE_RUN_MAX
+#define RUN       APUS_WIRE_RUN_MAX
+#define RUN_BYTES 8192
 
 /* Copies the marks in front of a payload that lies in its writer's slot. Returns `marks`. */
 static const struct apus_dp_marks *copy_marks(const uint8_t *payload, struct apus_dp_marks *marks)
@@ -42,6 +43,22 @@ static APUS_NOINLINE uint32_t share_marks(struct apus_dp_sample_run *run, uint32
 	return count;
 }
 
+/* An event queue needs the payloads only while it decodes them. Returns how many fit into the buffer. */
+static uint32_t copy_payloads(struct apus_wire_sample *samples, uint32_t count,
+			      uint8_t buffer[static RUN_BYTES])
+{
+	uint32_t k = 0;
+
+	for (size_t at = 16 - APUS_WIRE_ENCAP_BYTES;
+	     k < count && at + samples[k].payload_bytes <= RUN_BYTES; k++) {
+		apus_wire_join(buffer + at,
+			       apus_wire_parts_of(samples[k].payload, samples[k].payload_bytes));
+		samples[k].payload = buffer + at;
+		at += apus_dp_value_align(samples[k].payload_bytes);
+	}
+	return k;
+}
+
 /* Receives up to `max` records as one run. Returns how many it has passed. */
 static uint32_t receive_run(struct apus_dp_reader_state *s, uint64_t until, uint32_t max,
 			    struct apus_dp_reception *reception)
@@ -52,19 +69,27 @@ static uint32_t receive_run(struct apus_dp_reader_state *s, uint64_t until, uint
 	struct apus_dp_listing list;
 	struct apus_dp_marks marks;
 	struct apus_dp_sample_run run = {
-		.samples = list.samples, .slots = slots, .has_data = true, .refused = s->refused};
+		.samples = list.samples, .has_data = true, .refused = s->refused};
+	alignas(APUS_LINE_BYTES) uint8_t buffer[RUN_BYTES];
 	uint32_t count;
 
-	apus_dp_log_list(s->shm, until, max, marked, APUS_DP_BORROW_MIN_BYTES - 1, &list);
+	apus_dp_log_list(s->shm, until, max, marked,
+			 r->member ? APUS_DP_EVENT_COPY_BYTES : APUS_DP_BORROW_MIN_BYTES - 1,
+			 &list);
 	count = marked && list.count ? share_marks(&run, list.count, &marks) : list.count;
-	run.count = (uint32_t)apus_dp_slots_copy(r, list.samples, count, slots);
-	if (APUS_UNLIKELY(!apus_dp_listing_is_valid(s, &list)))
-		while (run.count)
+	if (r->member) {
+		run.count = copy_payloads(list.samples, count, buffer);
+	} else {
+		run.slots = slots;
+		run.count = (uint32_t)apus_dp_slots_copy(r, list.samples, count, slots);
+		for (uint32_t k = 0; k < run.count; k++)
+			list.samples[k].payload = apus_dp_slot_room(slots[k]);
+	}
+	if (APUS_UNLIKELY(run.count == 0 || !apus_dp_listing_is_valid(s, &list))) {
+		while (run.slots && run.count)
 			apus_dp_slot_release(r, slots[--run.count]);
-	if (run.count == 0)
 		return 0;
-	for (uint32_t k = 0; k < run.count; k++)
-		list.samples[k].payload = apus_dp_slot_room(slots[k]);
+	}
 	run.filter_word = apus_dp_record_filter_word(s, list.all_flags, list.samples[0].seq);
 	count = apus_dp_reader_receive(s, &run, reception).count;
 	if (count)

@@ -18,8 +18,9 @@
 #include <sys/param.h>
 
 /* A log stays in the list if it has records twice within BUSY_ROUNDS, until QUIET_ROUNDS have none. */
-#define BUSY_ROUNDS  128
-#define QUIET_ROUNDS 384
+#define BUSY_ROUNDS        128
+#define QUIET_ROUNDS       384
+#define QUEUE_QUIET_ROUNDS (16 * QUIET_ROUNDS)
 /* A loop that asks a waitset has only the polls to read its logs, and each costs them a miss of the TLB. So its logs
  * get a part of both times. */
 #define WAITSET_SHARE 4
@@ -127,7 +128,8 @@ static bool may_keep_backlog(const struct apus_dp_shm_in *end, struct apus_mono 
 {
 	const struct apus_dp_reader *r = end->state->reader;
 
-	return (r->plan.is_queue || (r->worker->spawned && r->inbox.history.options.keep_all)) &&
+	return (r->plan.is_queue || r->member ||
+		(r->worker->spawned && r->inbox.history.options.keep_all)) &&
 	       now.ns - end->received_at.ns < APUS_DP_LATE_NS && end->state->reliable &&
 	       apus_dp_shm_in_pushes_back(end);
 }
@@ -141,6 +143,8 @@ static bool is_left_to_takes(const struct apus_dp_worker *worker, const struct a
 	    r->watched.mask & APUS_STATUS_DATA_AVAILABLE || r->events.interest ||
 	    worker->event_fd >= 0 || (worker->spawned && r->alarm.wanted))
 		return false;
+	if (r->member && r->member->source.queue->watched.mask)
+		return false;
 	if (has_records && may_keep_backlog(end, now))
 		return true;
 	/* A call that finds samples in the history does not look at the logs, and one that does gets a run. */
@@ -149,7 +153,7 @@ static bool is_left_to_takes(const struct apus_dp_worker *worker, const struct a
 	     apus_shm_log_exceeds(&end->log, APUS_WIRE_RUN_MAX)))
 		return false;
 	if (!worker->spawned)
-		return !apus_mono_before(r->logs.tried_at, worker->poller.since);
+		return !apus_mono_before(apus_dp_reader_tried_at(r), worker->poller.since);
 	/* A take that has been quicker than the doorbell shows a loop that does not sleep. */
 	return (end->is_left || (apus_dp_worker_thread && !has_records)) &&
 	       now.ns - end->received_at.ns < SILENT_NS;
@@ -221,6 +225,10 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 		/* A worker's thread that went on polling would only compete with the takes for the lock. */
 		if (has_records)
 			work += end->is_left ? !worker->spawned : poll_log(end, now);
+		/* A take of an event queue reads all logs of the list, so its quiet ones leave too. */
+		end->is_left &= has_records || !end->state->reader->member ||
+				end->active_ordinal != end->log.next.ordinal ||
+				worker->shm_round - end->active_round < QUEUE_QUIET_ROUNDS;
 		stays = is_busy(worker, end) || end->is_left ||
 			end->state->reader->logs.is_announced;
 		if (stays && (end->is_left || never_sleeps) && end->polls_from != UINT64_MAX)

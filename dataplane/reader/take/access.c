@@ -174,23 +174,8 @@ void apus_dp_group_thaw(struct apus_dp_subscriber *g, struct apus_mono now)
 static APUS_NOINLINE struct apus_dp_slot *key_payload(struct apus_dp_reader *r,
 						      const struct apus_dp_instance *i)
 {
-	uint32_t room = 4 + 2 * i->key_bytes + 8 * r->key_plan->leaf_count; /* see key.h */
-	struct apus_dp_slot *slot;
-	int bytes;
-
-	if (r->pool.fixed_bytes && room > r->pool.fixed_bytes)
-		room = r->pool.fixed_bytes;
-	slot = apus_dp_slot_new(r, room);
-	if (!slot)
-		return NULL;
-	bytes = apus_wire_key_payload(
-		r->key_plan, apus_dp_instances_key(&r->inbox.history.instances, i), i->key_bytes,
-		r->config.representation, apus_dp_slot_room(slot), room);
-	slot->bytes = (uint32_t)bytes;
-	if (bytes > 0)
-		return slot;
-	apus_dp_slot_release(r, slot);
-	return NULL;
+	return apus_dp_slot_of_key(r, apus_dp_instances_key(&r->inbox.history.instances, i),
+				   i->key_bytes);
 }
 
 #define SAME_PLACE(in_info, in_record) \

@@ -14,13 +14,13 @@ ALLOWED = re.compile(r'apus_(participant_create|relay_create|filter_.*_with|.*_d
 HANDLES = {
     'condition', 'config', 'filter', 'graph_watch', 'notifier', 'participant', 'predicate', 'publisher',
     'raw_reader', 'reader', 'relay', 'replier', 'requester', 'ros_client', 'ros_context', 'ros_node',
-    'ros_service', 'ros_types', 'stats', 'subscriber', 'waitset', 'writer', 'key_hasher', 'udp',
+    'ros_service', 'ros_types', 'stats', 'subscriber', 'waitset', 'writer', 'key_hasher', 'udp', 'event_queue',
 }
 # The test has a function a_KIND() for each of these. Other structs are all zero.
 MADE = {
     'condition', 'config', 'participant', 'predicate', 'reader', 'ros_node', 'waitset',
     'writer', 'type', 'endpoint_options', 'service_options', 'raw_handler', 'qos', 'ros_node_options',
-    'writer_options', 'reader_options',
+    'writer_options', 'reader_options', 'event_queue',
 }
 
 

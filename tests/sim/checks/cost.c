@@ -291,6 +291,8 @@ static void check_memory(void)
 	/* A best-effort reader in a group makes its worker reserve a spool. */
 	EACH (READER, r)
 		allowed += !r->reliable && uses_multicast(r) ? 512 * KIB : 0;
+	/* Each reader has a queue of its own, with two halves. */
+	allowed += options.has_queues * scene.count[READER] * 768 * KIB;
 	EACH (CLIENT, c)
 		allowed += 1024 * KIB + 4 * c->count * c->size;
 	check(MEMORY, world_heap_bytes() <= allowed, NULL, "%jd KiB are in use; %jd are allowed",

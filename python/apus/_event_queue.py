@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Event queues: one loop for many readers."""
+from __future__ import annotations
+
+import asyncio
+import enum
+import functools
+import threading
+from collections.abc import AsyncIterator, Callable, Iterator
+from typing import Any, NamedTuple
+
+from . import _native
+from ._entity import Entity
+from ._reader import Reader
+from ._waiting import Deadline
+
+
+class EventKind(enum.IntEnum):
+    """What an event tells."""
+
+    SAMPLE = 0
+    DISPOSED = 1
+    UNREGISTERED = 2
+    WRITER_MATCHED = 3
+    WRITER_GONE = 4
+    LOST = 5
+
+
+class Event(NamedTuple):
+    """One event of a queue. Times are nanoseconds since 1970."""
+
+    kind: EventKind
+    source: Any
+    """The reader."""
+    data: Any
+    """The sample. For a dispose or unregister only its keys count. None for the other kinds."""
+    source_time: int
+    reception_time: int
+    seq: int
+    writer: bytes
+    lost: int
+    """How many samples are missing here."""
+
+
+_KINDS = tuple(EventKind)
+_event_of: Callable[[Any], Event] = functools.partial(tuple.__new__, Event)
+
+
+class EventQueue(Entity):
+    """Receives for all its readers, in order of arrival. It keeps them alive, and close() closes them too."""
+
+    def __init__(self, participant: Entity) -> None:
+        super().__init__(_native.event_queue(participant._handle), participant._children)
+        self._sources: list[tuple[_native.Handle, Entity]] = []
+        self._prune_at = 16
+        self._lock = threading.Lock()
+        self._unseen: Iterator[Event] = iter(())
+
+    def add(self, reader: Reader[Any]) -> None:
+        """From now on the reader's samples become events, and its takes fail."""
+        source = (reader._handle, reader)
+        with self._lock:
+            if len(self._sources) >= self._prune_at:
+                self._sources = [each for each in self._sources if not _native.is_deleted(each[0])]
+                self._prune_at = 2 * len(self._sources) + 16
+            self._sources.append(source)
+            try:
+                _native.add_source(self._handle, source)
+            except Exception:
+                self._sources.pop()
+                raise
+
+    def close(self) -> None:
+        super().close()
+        for _, source in self._sources:
+            source.close()
+
+    def _take(self, wait_ns: int = 0) -> list[Event]:
+        with self._lock:
+            if events := list(self._unseen):
+                return events
+            if wait_ns:
+                _native.wait_events(self._handle, wait_ns)
+            return list(map(_event_of, _native.take_events(self._handle, _KINDS)))
+
+    def take(self, timeout: float | None = 0) -> list[Event]:
+        """Takes the next events, oldest first. It waits up to `timeout` seconds for one."""
+        deadline = Deadline(timeout)
+        events = self._take()
+        while not events and (slice_ns := deadline.slice_ns()):
+            events = self._take(slice_ns)
+        return events
+
+    async def take_async(self, timeout: float | None = None) -> list[Event]:
+        """As take(), for asyncio. By default it waits for an event."""
+        deadline = Deadline(timeout)
+        await asyncio.sleep(0)
+        if events := self._take():
+            return events
+        with self._ready.watch() as watch:
+            while not (events := self._take()) and deadline.left():
+                await watch.wait(deadline)
+        return events
+
+    def events(self, timeout: float | None = None) -> Iterator[Event]:
+        """Iterates until no event has come for `timeout`. The next take gets what a loop has left."""
+        while events := self.take(timeout):
+            self._unseen = iter(events)
+            yield from self._unseen
+
+    async def events_async(self, timeout: float | None = None) -> AsyncIterator[Event]:
+        """As events(), for `async for`."""
+        while events := await self.take_async(timeout):
+            self._unseen = iter(events)
+            for event in self._unseen:
+                yield event
+
+    def __iter__(self) -> Iterator[Event]:
+        return self.events()
+
+    def __aiter__(self) -> AsyncIterator[Event]:
+        return self.events_async()

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Event queues; see _event_queue.py. The user pointer of a source is a tuple of its handle and its Python object.
+ * The list that add() gets keeps that tuple as long as the entity exists.
+ */
+#include "python/native/native.h"
+
+static void destroy(struct handle *h)
+{
+	apus_event_queue_destroy(h->entity);
+}
+
+static PyObject *create(PyObject *Py_UNUSED(module), PyObject *participant)
+{
+	struct handle *parent = pin(participant, PARTICIPANT);
+	struct handle *h = parent ? handle_create(EVENT_QUEUE, parent, nullptr) : nullptr;
+	struct apus_event_queue *queue = nullptr;
+	int rc;
+
+	if (!h)
+		return parent ? unpinned(parent, nullptr) : nullptr;
+	WITHOUT_GIL(rc = apus_event_queue_create(parent->entity, &queue));
+	h->entity = queue;
+	h->destroy = destroy;
+	return unpinned(parent, handle_finish(h, rc, nullptr));
+}
+
+static struct handle *handle_of(PyObject *source)
+{
+	return (struct handle *)PyTuple_GetItem(source, 0);
+}
+
+static PyObject *add(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	PyObject *handle, *source;
+	struct handle *h, *reader;
+	int rc;
+
+	if (!PyArg_ParseTuple(arguments, "OO!", &handle, &PyTuple_Type, &source) ||
+	    !handle_of(source) || !(h = pin(handle, EVENT_QUEUE)))
+		return nullptr;
+	if (!(reader = pin((PyObject *)handle_of(source), READER)))
+		return unpinned(h, nullptr);
+	/* The GIL keeps takes of the reader away. */
+	rc = apus_event_queue_add(h->entity, reader->entity, source);
+	return unpinned(h, unpinned(reader, result_of(rc)));
+}
+
+/* A closed entity can still have events while a call uses it. */
+static PyObject *is_deleted(PyObject *Py_UNUSED(module), PyObject *handle)
+{
+	return PyBool_FromLong(Py_TYPE(handle) != handle_class ||
+			       !((struct handle *)handle)->entity);
+}
+
+/* The fields of Event. `kinds` has the member of EventKind for each kind. */
+static PyObject *row_of(const struct apus_event *e, PyObject *kinds, int64_t wall_offset_ns)
+{
+	const bool is_end = e->kind == APUS_EVENT_DISPOSED || e->kind == APUS_EVENT_UNREGISTERED;
+	const void *value = is_end ? e->key : e->value;
+	PyObject *kind = PyTuple_GetItem(kinds, e->kind), *data = nullptr;
+
+	if (kind)
+		data = value ? to_python(&handle_of(e->user)->node->type, value, nullptr)
+			     : Py_NewRef(Py_None);
+	if (!data)
+		return nullptr;
+	return Py_BuildValue("OONLLLy#K", kind, PyTuple_GetItem(e->user, 1), data,
+			     (long long)e->source_time_ns,
+			     (long long)(e->reception_time_ns + wall_offset_ns), (long long)e->seq,
+			     &e->writer, (Py_ssize_t)sizeof(e->writer),
+			     (unsigned long long)(e->kind == APUS_EVENT_LOST ? e->lost_count : 0));
+}
+
+/* An event that cannot be converted costs no other: the next take raises the first such exception. */
+static PyObject *take(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	const struct apus_event *events;
+	PyObject *handle, *kinds, *list;
+	int64_t offset_ns = 0;
+	struct handle *h;
+	int count;
+
+	if (!PyArg_ParseTuple(arguments, "OO!", &handle, &PyTuple_Type, &kinds) ||
+	    !(h = pin_source(handle, EVENT_QUEUE)))
+		return nullptr;
+	count = apus_event_queue_take(h->entity, &events);
+	list = count < 0 ? raise_error(count, nullptr) : PyList_New(0);
+	if (count > 0) {
+		const struct apus_sample_info first = {.reception_time_ns =
+							       events->reception_time_ns};
+
+		offset_ns = apus_reception_wall_time(&first) - first.reception_time_ns;
+	}
+	for (int i = 0; list && i < count; i++)
+		if (!append_new(list, row_of(&events[i], kinds, offset_ns)) &&
+		    !postpone_error(h, 1)) {
+			if (PyErr_ExceptionMatches(PyExc_Exception))
+				PyErr_Clear();
+			else
+				Py_CLEAR(list);
+		}
+	return unpinned(h, list);
+}
+
+static PyObject *wait_for(PyObject *Py_UNUSED(module), PyObject *arguments)
+{
+	long long timeout_ns;
+	PyObject *handle;
+	struct handle *h;
+	int rc;
+
+	if (!PyArg_ParseTuple(arguments, "OL", &handle, &timeout_ns) ||
+	    !(h = pin(handle, EVENT_QUEUE)))
+		return nullptr;
+	WITHOUT_GIL(rc = apus_event_queue_wait(h->entity, timeout_ns));
+	return unpinned(h, result_of(rc == APUS_ETIMEDOUT ? 0 : rc));
+}
+
+PyMethodDef event_queue_functions[] = {
+	{"event_queue", create, METH_O},         {"add_source", add, METH_VARARGS},
+	{"is_deleted", is_deleted, METH_O},      {"take_events", take, METH_VARARGS},
+	{"wait_events", wait_for, METH_VARARGS}, {0},
+};
