@@ -249,7 +249,7 @@ static int end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apus_
 		e.deadline = apus_dp_blocking_end(
 			MIN(w->max_blocking_ns, w->worker->config.linger_ns), e.began);
 	else
-		apus_dp_writer_close_batch(w->dp, e.began);
+		apus_dp_writer_close_journal(w->dp, e.began);
 	apus_dp_writer_release(w->dp, e.began);
 	e.last = kind == APUS_DP_FLUSH ? w->dp->seq.handed : w->dp->seq.last;
 	if (kind == APUS_DP_DELETION && e.last && e.last == w->linger_last)

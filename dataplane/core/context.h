@@ -17,6 +17,7 @@
 #include "dataplane/core/heard.h"
 #include "dataplane/core/jitter.h"
 #include "dataplane/io/transport.h"
+#include "dataplane/core/journal.h"
 #include "dataplane/core/noted.h"
 #include "dataplane/core/out.h"
 #include "dataplane/core/pack.h"
@@ -155,16 +156,7 @@ struct apus_dp_upcalls {
 	apus_seq (*passed_locally)(struct apus_dp_writer *writer,
 				   const struct apus_dp_reader *reader);
 	/* From the packing to the writers. */
-	void (*close_batches)(struct apus_dp_worker *worker, struct apus_mono now);
-};
-
-/** The writers that may have an open batch, in the order of their first writes. */
-struct apus_dp_open_batches {
-	struct apus_dp_writer *first, *last;
-	uint32_t writer_count;
-	uint32_t
-		subflow_count; /* of these writers, plus one for each, which bounds the work of closing */
-	bool has_grown; /* a write has left a batch open since the application's latest poll */
+	void (*close_journal)(struct apus_dp_worker *worker, struct apus_mono now);
 };
 
 struct apus_dp_worker {
@@ -176,7 +168,6 @@ struct apus_dp_worker {
 	_Atomic uint32_t pulse_head;      /* of `pulses`: consumer; under the turn */
 	_Atomic uint32_t pulse_tail;      /* producer; under control's lock */
 	struct apus_dp_sleeper *sleepers; /* worker/sleeper.h */
-	struct apus_dp_open_batches batches;
 	struct apus_dp_poller poller;
 	_Atomic int64_t late_ns; /* apus_dp_poller_late_ns(), for threads without the lock */
 	bool is_armed; /* work from other threads and processes rings a doorbell; see apus_dp_worker_arm() */
@@ -191,6 +182,7 @@ struct apus_dp_worker {
 	/* Of application threads that publish and take; under the turn. */
 	alignas(APUS_LINE_BYTES) struct apus_quick_clock clock;
 	struct apus_dp_pack pack;
+	struct apus_dp_journal journal;
 	struct apus_dp_paths *paths; /* flow/path.h */
 	struct apus_dp_out out;
 	struct apus_dp_worker_counters counters;

@@ -17,12 +17,8 @@
 #define POLICY_CHECK_NS (100 * APUS_NS_PER_MS)
 #define POLICY_PAUSE_NS APUS_NS_PER_MS
 /* Writes are a steady flow, and no burst, once the sends of their load would take this long. */
-#define FLOW_NS (50 * APUS_NS_PER_MS)
-/* A port's send costs about two writes. So the reader starts on the samples of so many writers while the burst goes on,
- * unless the load shows that the rate matters more. */
-#define PORT_WRITERS 5
-#define PORT_LOAD    64
-#define LOAD_MAX     (INT64_C(1) << 24)
+#define FLOW_NS  (50 * APUS_NS_PER_MS)
+#define LOAD_MAX (INT64_C(1) << 24)
 
 /* Within half a send, no answer to the latest write can have come. */
 static bool has_paused(struct apus_dp_pack_facts f)
@@ -38,15 +34,14 @@ static bool is_saturated(struct apus_dp_pack_facts f)
 APUS_ALWAYS_INLINE bool apus_dp_pack_rule(struct apus_dp_pack_facts f)
 {
 	const bool is_loaded = f.load >= APUS_DP_PACK_AFTER, is_looping = apus_dp_is_loop(f.poller);
-	const bool is_enough = f.port_writers >= PORT_WRITERS && f.load < PORT_LOAD;
 
 	switch (f.call) {
 	case APUS_DP_PACK_WRITE:
 		/* Without the control thread, only a steady flow has a next write to send them. */
-		return f.gap_ns < f.send_ns && !f.is_due && !is_enough &&
+		return f.gap_ns < f.send_ns && !f.is_due &&
 		       (is_loaded || (is_looping && !f.follows_poll)) &&
 		       (!f.is_starving || f.load * f.send_ns > FLOW_NS);
-	case APUS_DP_PACK_WRITE_BY_POLL: return !is_enough;
+	case APUS_DP_PACK_WRITE_BY_POLL: return true;
 	case APUS_DP_PACK_POLL: return f.was_saturated && is_saturated(f);
 	case APUS_DP_PACK_IDLE:
 		return !f.is_own || is_looping ||
@@ -67,7 +62,6 @@ facts_of(const struct apus_dp_worker *w, enum apus_dp_pack_call call, struct apu
 		.gap_ns = now.ns - p->returned.ns,
 		.send_ns = p->send_ns,
 		.load = p->load,
-		.port_writers = w->config.queue->is_memory ? w->batches.writer_count : 0,
 		.is_own = p->thread == apus_biased_lock_holder(&w->turn.lock),
 		.is_due = p->is_holding && !apus_mono_before(now, p->due),
 		.follows_poll = p->follows_poll,
@@ -184,7 +178,7 @@ bool apus_dp_pack_holds(struct apus_dp_worker *w, bool is_by_poll, struct apus_m
 	    (p->is_starving = f.is_starving = could_starve(w->config.backstop, now)) &&
 	    !apus_dp_pack_rule(f))
 		return false;
-	p->thread = apus_thread_id();
+	p->thread = apus_biased_lock_holder(&w->turn.lock);
 	if (!p->is_holding)
 		begin_holding(w, now);
 	return true;
@@ -195,14 +189,15 @@ void apus_dp_pack_send(struct apus_dp_worker *w, struct apus_mono now)
 	const bool was_holding = w->pack.is_holding;
 
 	w->out.is_urgent = true;
-	if (w->batches.first)
-		w->upcalls->close_batches(w, now);
+	if (w->journal.count)
+		w->upcalls->close_journal(w, now);
 	apus_dp_out_send(&w->out);
 	w->pack.is_holding = false;
-	/* Release: pairs with S3 in snapshot.h. The batches are done with their snapshots. */
+	/* Release: pairs with S3 in snapshot.h. The journal is done with its snapshots. */
 	atomic_store_explicit(&w->turn.is_pinned, false, memory_order_release);
 	/* A thread that has waited for another one to send has paused, however soon it writes after that. */
-	if (was_holding && w->pack.returned.ns != INT64_MAX && w->pack.thread == apus_thread_id())
+	if (was_holding && w->pack.returned.ns != INT64_MAX &&
+	    w->pack.thread == apus_biased_lock_holder(&w->turn.lock))
 		w->pack.returned = apus_quick_mono(&w->clock);
 }
 

@@ -2,8 +2,8 @@
 /*
  * Decides when a sample leaves for the network. apus_dp_pack_rule() is the whole rule.
  *
- * A sample that waits is *held*: in its writer's open batch (writer/batch.h), and then in the datagrams (out.h) that
- * the batch has become. Each call that could end the wait asks the rule. Otherwise held samples leave when they are
+ * A sample that waits is *held*: in the worker's journal (writer/journal.h), and then in the datagrams (out.h) that
+ * the journal has become. Each call that could end the wait asks the rule. Otherwise held samples leave when they are
  * due, or with anything urgent. The control thread sends them if the worker's poller (poller.h) is late.
  *
  * What exceeds a path's window waits for answers, which only a poll receives. If that poll is late, the next write
@@ -33,12 +33,11 @@ enum apus_dp_pack_call {
 struct apus_dp_pack_facts {
 	enum apus_dp_pack_call call;
 	enum apus_dp_poller_kind poller;
-	int64_t gap_ns;        /* since the worker's latest write or send has ended */
-	int64_t send_ns;       /* what one send takes */
-	int64_t load;          /* see apus_dp_pack_load() */
-	uint32_t port_writers; /* that have samples for a DPDK port or another queue in memory */
-	bool is_own;           /* the caller has written the latest held sample */
-	bool is_due;           /* samples are held, and their time is over */
+	int64_t gap_ns;  /* since the worker's latest write or send has ended */
+	int64_t send_ns; /* what one send takes */
+	int64_t load;    /* see apus_dp_pack_load() */
+	bool is_own;     /* the caller has written the latest held sample */
+	bool is_due;     /* samples are held, and their time is over */
 	/* The latest poll had nothing to send, and no write has come since. So it is in each round trip, however
 	 * quick. Holding its samples would only wake the control thread. */
 	bool follows_poll;
@@ -92,13 +91,13 @@ static APUS_ALWAYS_INLINE bool apus_dp_pack_goes_on(struct apus_dp_pack *p, uint
 	return true;
 }
 
-/** A write that began at `began` has closed a batch. `was_long`: that has taken time, which is no gap between writes. */
+/** A write that began at `began` has closed the journal. `was_long`: that has taken time, which is no gap between writes. */
 void apus_dp_pack_closed(struct apus_dp_worker *worker, bool was_long, struct apus_mono began);
 /** A write has found no room. Its wait is no gap either. */
 void apus_dp_pack_blocked(struct apus_dp_worker *worker);
 /** Sends everything for a write or poll that began at `began`, and measures the time. */
 void apus_dp_pack_end(struct apus_dp_worker *worker, struct apus_mono began);
-/** Closes the open batches, and sends the output. */
+/** Closes the journal, and sends the output. */
 void apus_dp_pack_send(struct apus_dp_worker *worker, struct apus_mono now);
 /** These four send if the rule says so for their kind of call. */
 void apus_dp_pack_poll(struct apus_dp_worker *worker, bool has_written, struct apus_mono now);

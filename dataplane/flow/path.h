@@ -24,6 +24,7 @@
 #define APUS_DP_CHECKPOINTS    6
 
 struct apus_dp_writer;
+struct apus_dp_destination;
 
 struct apus_dp_subflow {
 	struct apus_dp_path *path; /* NULL: the subflow carries no samples */
@@ -95,6 +96,10 @@ struct apus_dp_subflow {
 struct apus_dp_path {
 	struct apus_dp_subflow *queue; /* the highest priority comes first */
 	uint64_t flight_bytes;
+	/* While a journal is sent; see writer/send/transmit.c. */
+	struct apus_dp_destination *senders;
+	struct apus_dp_path *next_to_send;
+	uint32_t offered_bytes; /* the most that those take of the window */
 	uint32_t
 		burst_bytes; /* what a standard reader is taken to buffer; see writer/send/standard.c */
 	struct apus_dp_congestion congestion;

@@ -18,6 +18,7 @@
 #include "base/guid.h"
 #include "base/invariant.h"
 #include "dataplane/core/deadlines.h"
+#include "dataplane/core/journal.h"
 #include "dataplane/memory/keytable.h"
 #include "dataplane/core/marks.h"
 #include "dataplane/memory/pool.h"
@@ -25,9 +26,6 @@
 #include "dataplane/whc/order.h"
 
 #include <apus/participant.h>
-
-/** The most samples that a writer stores and sends together; see writer/batch.h. */
-#define APUS_DP_BATCH_PLACES 64
 
 /** Sizes of a cache. */
 struct apus_dp_cache_limits {

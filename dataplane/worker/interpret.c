@@ -250,13 +250,13 @@ static void on_data_frag(struct context *c, const struct apus_wire_message *mess
 		apus_dp_reader_frags(s, frag, payloads, count, &c->origin, c->now);
 }
 
-/* Returns the writer that an answer is for, with its batch closed, or NULL. */
+/* Returns the writer that an answer is for, with its share of the journal closed, or NULL. */
 static struct apus_dp_writer *writer_for(const struct context *c, struct apus_eid eid)
 {
 	struct apus_dp_writer *w = apus_dp_worker_writer(c->worker, eid);
 
 	if (w)
-		apus_dp_writer_close_batch(w, c->now);
+		apus_dp_writer_close_journal(w, c->now);
 	return w;
 }
 

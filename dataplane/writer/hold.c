@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Samples that the application holds back from all readers: by the QoS batch_bytes, or by suspending
- * the publisher. They wait in the history behind `handed`, and then leave as batches like any others.
+ * the publisher. They wait in the history behind `handed`, and then leave in batches as large as a journal.
  */
 #include "dataplane/writer/write.h"
+#include "dataplane/writer/send/transmit.h"
 #include "dataplane/writer/stored.h"
 
 #define NONE APUS_SHM_NO_SLOT
@@ -45,10 +46,10 @@ static void hand_over(struct apus_dp_writer *w, uint32_t slot)
 static void serve_batch(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const apus_seq from = w->seq.sent + 1;
-	uint32_t slots[APUS_DP_BATCH_PLACES], next = apus_dp_cache_find_from(&w->cache, from);
+	uint32_t slots[APUS_DP_JOURNAL_NOTES], next = apus_dp_cache_find_from(&w->cache, from);
 
 	leave_out_newcomers(w, from);
-	for (uint32_t i = 0; i < APUS_DP_BATCH_PLACES && w->seq.handed < w->seq.last; i++) {
+	for (uint32_t i = 0; i < APUS_DP_JOURNAL_NOTES && w->seq.handed < w->seq.last; i++) {
 		/* A number without a sample is the end of a set. */
 		slots[i] = next != NONE && w->cache.entries[next].seq == from + i ? next : NONE;
 		next = slots[i] != NONE ? apus_dp_cache_next(&w->cache, next) : next;
@@ -59,19 +60,21 @@ static void serve_batch(struct apus_dp_writer *w, struct apus_mono now)
 		w->worker->out.is_packing = w->worker->config.coalesces;
 		w->worker->out.is_urgent |= w->seq.handed == w->seq.last;
 	}
-	apus_dp_writer_transmit(w, slots, UINT32_MAX, now);
+	w->seq.sent = w->seq.handed;
+	apus_dp_writer_transmit(w, slots, from, UINT32_MAX, now);
 	for (uint32_t i = w->routes.network_count;
 	     w->readers.local_count && i < w->routes.destination_count; i++)
 		if (w->routes.destinations[i].kind == APUS_DP_TO_LOCAL)
 			apus_dp_writer_to_behind(w, w->routes.destinations[i].state, from, now);
 	w->routes.locals.count = 0;
-	apus_dp_writer_finish_batch(w, from, true, now);
+	apus_dp_writer_finish_changes(w, from, true, now);
 	w->routes.locals.count = w->routes.locals.open_count;
 }
 
 void apus_dp_writer_serve(struct apus_dp_writer *w, struct apus_mono now)
 {
-	apus_dp_writer_close_batch(w, now);
+	if (w->worker->journal.count) /* it has earlier samples, also of other writers */
+		apus_dp_journal_close(w->worker, now);
 	w->held_bytes = 0;
 	apus_counter_add(&w->counters.batches, w->seq.last - w->seq.sent > 1);
 	while (w->seq.sent < w->seq.last)

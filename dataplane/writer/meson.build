@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'adopt.c',
-  'batch.c',
+  'books.c',
   'demote.c',
   'detach.c',
   'direct.c',
   'filter.c',
   'group.c',
   'hold.c',
+  'journal.c',
   'order.c',
   'owing.c',
   'plan.c',
@@ -36,6 +37,7 @@ dataplane_sources += files(
   'send/subflow.c',
   'send/tally.c',
   'send/timer.c',
+  'send/transmit.c',
   'service/address.c',
   'service/shares.c',
   'sets.c',

@@ -21,7 +21,8 @@ enum apus_dp_write_step {
 	APUS_DP_WRITE_KEEP = 1 << 6,   /* the history keeps a sample that all readers have, too */
 	APUS_DP_WRITE_STATUS = 1 << 7, /* the write asserts a lease, or moves an alarm */
 	APUS_DP_WRITE_HOLD = 1 << 8,   /* see hold.c */
-	APUS_DP_WRITE_ORDER = 1 << 9,  /* it must not change places with samples of other writers */
+	APUS_DP_WRITE_ORDER =
+		1 << 9, /* the HEARTBEATs of its publisher's writers take it for sent */
 	APUS_DP_WRITE_WHOLE = 1 << 10, /* more than the network needs the payload in its slot */
 };
 

@@ -73,7 +73,7 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 {
 	bool is_waiting = false;
 
-	apus_dp_writer_close_batch(w, now);
+	apus_dp_writer_close_journal(w, now);
 	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next)
 		apus_shm_tickets_collect(&log->tickets);
 	APUS_DP_EACH_MATCH (s, w) {

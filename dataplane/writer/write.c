@@ -159,20 +159,20 @@ static int find_share(struct apus_dp_writer *w, const struct apus_dp_marks *mark
 	return apus_dp_replies_prepare(w, marks, now);
 }
 
-/* Closes the batch if it must, adds the instance, makes room in the history, and counts the room for the next
+/* Closes the journal if it must, adds the instance, makes room in the history, and counts the room for the next
  * writes. Returns the index of the instance, or the error of the write. */
 static int prepare(struct apus_dp_writer *w, uint32_t instance_idx,
 		   const struct apus_dp_write *change, struct apus_mono now)
 {
 	int idx = (int)instance_idx;
 
-	/* A sample that replaces another needs no room, whatever the open batch has. */
-	if (w->batch.count && instance_idx != APUS_DP_NO_KEY &&
+	/* A sample that replaces another needs no room, whatever the journal has. */
+	if (w->share.note_count && instance_idx != APUS_DP_NO_KEY &&
 	    change->payload_bytes <= w->credit.largest_bytes &&
 	    apus_dp_cache_would_replace(&w->cache, instance_idx) && !apus_dp_writes_replies(w))
 		return idx;
-	if (w->batch.count) {
-		apus_dp_writer_close_batch(w, now);
+	if (w->share.note_count) {
+		apus_dp_writer_close_journal(w, now);
 		idx = (int)(instance_idx = apus_dp_cache_find_instance(&w->cache, change->key,
 								       change->key_bytes));
 	}
@@ -212,7 +212,8 @@ static int admit(struct apus_dp_writer *w, const struct apus_dp_write *change, s
 		return prepare(w, idx, change, now);
 	if (idx != APUS_DP_NO_KEY)
 		return (int)idx;
-	return apus_dp_cache_has_spares(c, w->batch.count, change->key_bytes, change->payload_bytes)
+	return apus_dp_cache_has_spares(c, w->share.note_count, change->key_bytes,
+					change->payload_bytes)
 		       ? add_instance(w, change, now)
 		       : prepare(w, idx, change, now);
 }
@@ -279,7 +280,7 @@ int apus_dp_writer_write(struct apus_dp_writer *w, uint32_t slot,
 	int idx;
 
 	if (may_be_extra)
-		apus_dp_writer_close_batch(w, now);
+		apus_dp_writer_close_journal(w, now);
 	idx = admit(w, change, now);
 	e = &w->cache.entries[slot];
 	steps = w->plan.steps | (may_be_extra ? APUS_DP_WRITE_HOLD : 0);
@@ -294,7 +295,7 @@ int apus_dp_writer_write(struct apus_dp_writer *w, uint32_t slot,
 		apus_dp_writer_hold(w, slot, now);
 		apus_dp_writer_touch(w, (uint32_t)idx, change->kind, now);
 	} else if (apus_dp_writer_publish_change(w, slot, e, steps, change, now)) {
-		apus_dp_writer_pace(w, change->mode, now);
+		apus_dp_journal_pace(w, change->mode, now);
 	}
 	if (steps & APUS_DP_WRITE_STATUS)
 		apus_dp_writer_wrote(w, now);

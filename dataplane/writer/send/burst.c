@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The BURST submessages of a batch: the loop that every small sample of a fast writer takes for each address. */
-#include "dataplane/writer/send/sender.h"
+/* The BURST submessages of new samples and of backlogs: the loops that every small sample takes for each address. */
+#include "dataplane/writer/books.h"
 
 #include <sys/param.h>
 
@@ -28,6 +28,11 @@ static APUS_ALWAYS_INLINE struct terms terms_for(const struct apus_dp_writer *w,
 			      has_results ? apus_seq_max(s->filtered_from, s->signed_from) : 0};
 }
 
+static APUS_ALWAYS_INLINE bool fits_record(const struct apus_dp_entry *e, uint32_t most_bytes)
+{
+	return e->payload_bytes - 4 <= most_bytes - 4 && !e->kind && !e->key_only;
+}
+
 /* Returns the entry of the next wanted change if a record can describe it, and else NULL. */
 static APUS_ALWAYS_INLINE const struct apus_dp_entry *
 next_record(struct terms t, const uint32_t *slots, uint64_t wanted)
@@ -38,9 +43,7 @@ next_record(struct terms t, const uint32_t *slots, uint64_t wanted)
 	if (APUS_UNLIKELY(slot == APUS_SHM_NO_SLOT))
 		return NULL;
 	e = &t.entries[slot];
-	return APUS_LIKELY(e->payload_bytes - 4 <= t.most_bytes - 4 && !e->kind && !e->key_only)
-		       ? e
-		       : NULL;
+	return APUS_LIKELY(fits_record(e, t.most_bytes)) ? e : NULL;
 }
 
 static APUS_ALWAYS_INLINE apus_seq results_of(struct terms t, const struct apus_dp_entry *e)
@@ -159,7 +162,7 @@ static APUS_ALWAYS_INLINE struct apus_dp_datagram *begin(struct apus_dp_writer *
 /* The lowest `count` bits that are set in a mask. */
 static uint64_t lowest_bits(uint64_t mask, uint32_t count)
 {
-	uint64_t rest = count < APUS_DP_BATCH_PLACES ? mask : 0;
+	uint64_t rest = count < APUS_DP_JOURNAL_NOTES ? mask : 0;
 
 	for (; rest && count; count--)
 		rest &= rest - 1;
@@ -193,9 +196,9 @@ bool apus_dp_writer_put_burst(struct apus_dp_writer *w, const struct apus_dp_wri
 	const bool follows =
 		d && d->writer.value == w->eid.value && d->reader.value == target->reader.value;
 	/* A sample stays a DATA unless it has a neighbour, which makes a further one likely. */
-	const bool has_neighbour =
-		follows || span->wanted & (span->wanted - 1) ||
-		(target->runs == APUS_DP_ANY_RUNS && (w->batch.next || (d && d->writer.value)));
+	const bool has_neighbour = follows || span->wanted & (span->wanted - 1) ||
+				   (target->runs == APUS_DP_ANY_RUNS &&
+				    (w->worker->journal.is_mixed || (d && d->writer.value)));
 	const uint64_t allowed = lowest_bits(span->wanted, p->budget_samples);
 	const struct terms t = terms_for(w, target);
 	bool is_open = follows && ends_in_burst(d) &&
@@ -218,4 +221,108 @@ bool apus_dp_writer_put_burst(struct apus_dp_writer *w, const struct apus_dp_wri
 			w, *target,
 			(struct apus_dp_span){span->slots, span->first, span->end, allowed ^ left});
 	return p->samples != 0;
+}
+
+/* --- the plain samples of several writers ---------------------------------------------------- */
+
+/* What a record says of the numbers in front of a subflow's next sample, which it has not sent; or APUS_DP_NO_SKIP. */
+static APUS_NOINLINE int skip_to(const struct apus_dp_writer *w, struct apus_dp_destination *d,
+				 apus_seq seq)
+{
+	d->subflow.next.seq = seq;
+	return seq - d->subflow.covered <= UINT32_MAX ? apus_dp_subflow_skip(w, d)
+						      : APUS_DP_NO_SKIP;
+}
+
+/* Adds a sample to the open run of `latest`, or begins a run for it. Returns false, with nothing changed, if the BURST
+ * has no room. A run begins with the numbers that it skips, so it needs no GAP. */
+static APUS_ALWAYS_INLINE bool add_plain(struct apus_wire_burst_out *burst,
+					 const struct apus_dp_destination *latest,
+					 const struct apus_dp_destination *d,
+					 const struct apus_dp_entry *e, int skip)
+{
+	const struct apus_wire_data_out first = {d->target.reader, d->subflow.writer->eid,
+						 d->subflow.covered + 1, nullptr, e->payload_bytes};
+	struct apus_wire_burst_out grown = *burst;
+
+	if ((d != latest && !apus_wire_burst_begin_run(&grown, &first, e->source)) ||
+	    !apus_wire_burst_add(&grown, e->seq, (enum apus_wire_skip)skip, e->source, e->payload,
+				 e->payload_bytes))
+		return false;
+	*burst = grown;
+	return true;
+}
+
+/* Begins a BURST with a sample. Returns its datagram, or NULL if the sample needs a DATA. */
+static APUS_NOINLINE struct apus_dp_datagram *open_plain(const struct apus_dp_destination *d,
+							 const struct apus_dp_entry *e, int skip)
+{
+	const struct apus_dp_writer *w = d->subflow.writer;
+	/* The record may need a word for the numbers that it skips. */
+	const struct apus_wire_data_out first = {d->target.reader, w->eid, d->subflow.covered + 1,
+						 nullptr, e->payload_bytes + 4};
+	struct apus_dp_datagram *g =
+		apus_dp_out_burst(&w->worker->out, d->target.to, d->target.dest, e->source, &first);
+	[[maybe_unused]] const bool is_added = g && add_plain(&g->burst, d, d, e, skip);
+
+	apus_invariant(is_added || !g);
+	return g;
+}
+
+static APUS_ALWAYS_INLINE void commit_plain(struct apus_dp_datagram *g,
+					    struct apus_wire_burst_out burst,
+					    const struct apus_dp_destination *latest)
+{
+	if (!latest)
+		return;
+	apus_wire_burst_commit(&burst, &g->builder);
+	g->burst = burst;
+	g->reader = latest->target.reader;
+	g->writer = latest->subflow.writer->eid;
+	g->is_shared = true;
+	g->run_qos = (struct apus_dp_run_qos){};
+}
+
+/* These runs are short, so a filtered reader evaluates its filter sooner than it would read the results. */
+uint64_t apus_dp_journal_put_plain(struct apus_dp_worker *worker,
+				   const struct apus_dp_writer_target *target, uint64_t notes)
+{
+	const uint32_t most_bytes = MIN(APUS_DP_OUT_COPY_BYTES, MIN(worker->out.mtu.piece_bytes,
+								    worker->config.fragment_bytes));
+	struct apus_dp_datagram *g = apus_dp_out_find(&worker->out, target->to);
+	const struct apus_dp_destination *latest = nullptr;
+	struct apus_wire_burst_out burst = {}; /* has no room */
+
+	if (ends_in_burst(g) && g->is_shared && apus_dp_datagram_is_for(g, target->dest))
+		burst = g->burst;
+	for (; notes; notes &= notes - 1) {
+		const struct apus_dp_note *n = &worker->journal.notes[__builtin_ctzll(notes)];
+		struct apus_dp_writer *w = n->writer;
+		struct apus_dp_destination *d = w->share.sender;
+		const struct apus_dp_entry *e = &w->cache.entries[n->slot];
+		int skip = APUS_WIRE_SKIP_NO_GAP;
+
+		if (APUS_UNLIKELY(d->way != APUS_DP_WAY_PLAIN))
+			break;
+		if (d->filtered && !(d->wanted >> (e->seq - apus_dp_share_first(w)) & 1))
+			continue;
+		if (APUS_UNLIKELY(!fits_record(e, most_bytes) || e->marked) ||
+		    (APUS_UNLIKELY(e->seq != d->subflow.covered + 1) &&
+		     (skip = skip_to(w, d, e->seq)) == APUS_DP_NO_SKIP))
+			break;
+		if (APUS_UNLIKELY(!burst.end || !add_plain(&burst, latest, d, e, skip))) {
+			commit_plain(g, burst, latest);
+			if (!(g = open_plain(d, e, skip)))
+				return notes;
+			burst = g->burst;
+		}
+		latest = d;
+		d->subflow.covered = e->seq;
+		d->plain_count++;
+		d->credit_bytes += apus_wire_padded(e->payload_bytes) + APUS_WIRE_OVERHEAD_BYTES;
+		if (APUS_UNLIKELY(skip != APUS_WIRE_SKIP_NO_GAP))
+			apus_counter_add(&w->counters.gaps, 1);
+	}
+	commit_plain(g, burst, latest);
+	return notes;
 }

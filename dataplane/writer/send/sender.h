@@ -129,7 +129,7 @@ static inline void apus_dp_writer_count_sent(struct apus_dp_destination *d, uint
 		apus_dp_congestion_charge(&st->path->congestion, bytes, now);
 }
 
-/** A batch as one receiver sees it: the changes with the numbers from `first` to before `end`, at most 64. */
+/** Changes as one receiver sees them: those with the numbers from `first` to before `end`, at most 64. */
 struct apus_dp_span {
 	const uint32_t *slots; /* by number - first; APUS_SHM_NO_SLOT: the end of a set */
 	apus_seq first, end;
@@ -163,6 +163,11 @@ struct apus_dp_portion {
  *  that needs a submessage of its own, or a GAP in front. Returns true if it has put any. */
 bool apus_dp_writer_put_burst(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
 			      struct apus_dp_span *span, struct apus_dp_portion *portion);
+
+/** Puts the first of the journal's `notes` into BURST submessages for `target`, as far as they are plain samples
+ *  of plain subflows (transmit.c). Returns the other notes. */
+uint64_t apus_dp_journal_put_plain(struct apus_dp_worker *worker,
+				   const struct apus_dp_writer_target *target, uint64_t notes);
 
 /* data.c */
 
@@ -253,15 +258,25 @@ apus_dp_timer_fn apus_dp_writer_gap_fn;
 
 /* send.c */
 
-/** Offers a destination the batch that ends at `sent`, and takes at most `bytes` of a window. That may leave a `rest`. */
+/** True if a subflow has credit for `count` new changes and `bytes` of a window, and needs nothing in front of them. */
+bool apus_dp_subflow_is_plain(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
+			      uint32_t count, uint32_t bytes, struct apus_mono now);
+/** Offers any other subflow the changes of a span that ends at `sent`, and decides its way. They take at most
+ *  `bytes` of a window. */
+void apus_dp_subflow_offer(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			   struct apus_dp_span *span, uint32_t bytes, struct apus_mono now);
+/** Sends the next part of that span, of which the subflow wants something. The last such part ends at `sent`. */
+void apus_dp_subflow_send_run(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			      struct apus_dp_span *run, struct apus_mono now);
+/** Follows the last run of a span: does the subflow's books, and adds a HEARTBEAT if one is due. */
+void apus_dp_subflow_end_runs(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			      const struct apus_dp_span *span, struct apus_mono now);
+/** All three, for a span that is one run. */
 void apus_dp_writer_send(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			 struct apus_dp_span *span, uint32_t bytes, struct apus_mono now);
-/** Does the rest APUS_DP_MAY_ASK, whose HEARTBEAT leaves with the samples. */
-void apus_dp_subflow_follow_up(struct apus_dp_writer *w, struct apus_dp_destination *d,
-			       struct apus_mono now);
-/** Does any rest. */
-void apus_dp_subflow_end_send(struct apus_dp_writer *w, struct apus_dp_destination *d,
-			      struct apus_mono now);
+/** Sets the subflow's timer for its next action. */
+void apus_dp_subflow_arm(struct apus_dp_writer *w, struct apus_dp_destination *d,
+			 struct apus_mono now);
 /** Serves the path of a destination whose credit may have grown, and sets the subflow's timer. */
 void apus_dp_writer_send_more(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_mono now);

@@ -265,12 +265,12 @@ static void a_poll_closes_the_batches_of_a_loop(void **state)
 	assert_int_equal(apus_dp_poller_at(poller, poller->polled_at), APUS_DP_LOOP);
 	poller->until.ns += 60 * SEC;
 	assert_int_equal(apus_write(w, &(struct tick){KEYS}), 0);
-	assert_int_equal(w->dp->batch.count, 1);
+	assert_int_equal(w->dp->share.note_count, 1);
 	assert_int_equal(w->dp->cache.keys.count, KEYS);
 	assert_int_equal(take_ticks(1), 1);
 	for (int i = 0; i < 2; i++)
 		apus_worker_poll(p.w, 0);
-	assert_int_equal(w->dp->batch.count, 0);
+	assert_int_equal(w->dp->share.note_count, 0);
 	assert_int_equal(w->dp->cache.keys.count, KEYS + 1);
 	assert_int_equal(w->dp->cache.count, 0);
 }

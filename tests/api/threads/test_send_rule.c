@@ -42,10 +42,6 @@ static void the_rule_covers_every_call(void **state)
 		{false, {CALL(WRITE), .load = 12500, .is_starving = true}},
 		{true, {CALL(WRITE), .load = 12501, .is_starving = true}},
 		{true, {CALL(WRITE_BY_POLL), .gap_ns = SEC, .is_due = true, .is_starving = true}},
-		{true, {CALL(WRITE_BY_POLL), .port_writers = 4}},
-		{false, {CALL(WRITE_BY_POLL), .port_writers = 5, .load = 63}},
-		{true, {CALL(WRITE_BY_POLL), .port_writers = 5, .load = 64}},
-		{false, {CALL(WRITE), .port_writers = 5, .load = 16}},
 		{false, {CALL(POLL), .load = 16, .is_own = true, .has_written = true}},
 		{true,
 		 {CALL(POLL), .load = 16, .is_own = true, .has_written = true,
@@ -218,17 +214,17 @@ static void a_saturated_loop_fills_its_datagrams(void **state)
 		assert_int_equal(write_tick(false), 0);
 		assert_true(poll_once() > 0 && !worker->pack.is_holding);
 	}
-	/* One of these writes fills its batch, and closes it. */
-	for (int i = 0; i < APUS_DP_BATCH_PLACES + 1; i++) {
-		worker->batches.has_grown = false;
+	/* One of these writes fills the journal, and closes it. */
+	for (int i = 0; i < APUS_DP_JOURNAL_NOTES + 1; i++) {
+		worker->journal.has_grown = false;
 		assert_int_equal(write_tick(false), 0);
 		/* No timer and no answer interferes with this part of a poll. */
 		apus_dp_worker_take_data_turn(worker);
-		apus_dp_pack_poll(worker, worker->batches.has_grown, apus_mono_now());
+		apus_dp_pack_poll(worker, worker->journal.has_grown, apus_mono_now());
 		apus_dp_worker_end_turn(worker);
 		assert_true(worker->pack.is_holding);
 	}
-	worker->batches.has_grown = false;
+	worker->journal.has_grown = false;
 	assert_true(poll_once() > 0 && !worker->pack.is_holding);
 }
 

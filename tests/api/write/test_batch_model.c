@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: batches change nothing that a reader or the history shows (dataplane/writer/batch.h).
+ * Goal: batches change nothing that a reader or the history shows (dataplane/writer/journal.h).
  * Method: two durable KEEP_LAST writers take seeded random turns at writes, disposes, flushes and polls, with
  * packing forced on. A list of their changes is the model. A live reader with a filter must get each change that
  * passes, and the history must have the last changes of each key.
@@ -39,10 +39,10 @@ static void hurry(struct apus_writer *w)
 	struct apus_dp_pack *pack = &w->worker->pack;
 
 	apus_dp_worker_take_data_turn(w->worker);
-	if (w->dp->batch.count > longest_batch)
-		longest_batch = w->dp->batch.count;
+	if (w->dp->share.note_count > longest_batch)
+		longest_batch = w->dp->share.note_count;
 	pack->load = APUS_DP_PACK_AFTER;
-	pack->returned.ns = w->dp->batch.written.ns = INT64_MAX;
+	pack->returned.ns = w->dp->worker->journal.written.ns = INT64_MAX;
 	pack->due = apus_mono_add(apus_mono_now(), SEC / 100);
 	apus_dp_worker_end_turn(w->worker);
 }
@@ -197,10 +197,10 @@ static bool keeps_order(const char *coalesce, struct apus_group_options group)
 	return is_ordered;
 }
 
-static void writers_keep_their_turns_on_request(void **state)
+static void writers_keep_their_turns(void **state)
 {
 	(void)state;
-	assert_false(keeps_order("on", (struct apus_group_options){0}));
+	assert_true(keeps_order("on", (struct apus_group_options){0}));
 	assert_true(keeps_order("off", (struct apus_group_options){0}));
 	assert_true(keeps_order("on", (struct apus_group_options){.ordered_access = true}));
 	assert_true(keeps_order("on", (struct apus_group_options){.coherent_access = true}));
@@ -210,7 +210,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(batches_agree_with_a_list_of_changes),
-		cmocka_unit_test(writers_keep_their_turns_on_request),
+		cmocka_unit_test(writers_keep_their_turns),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Goal: no caller can tell that a writer has an open batch (dataplane/writer/batch.h).
+ * Goal: no caller can tell that a writer has notes in the journal (dataplane/writer/journal.h).
  * Method: over shared memory and with driven workers, a batch of writes is followed directly by the call
  * under test, so that the batch is still open. Each case runs with declared limits and
  * with limits that follow use.
@@ -26,7 +26,7 @@ static void write_key(struct apus_writer *w, uint32_t id)
 {
 	/* The write counts as close behind the last one, however slow the test is. */
 	apus_dp_worker_take_data_turn(w->worker);
-	w->dp->batch.written.ns = INT64_MAX;
+	w->dp->worker->journal.written.ns = INT64_MAX;
 	apus_dp_worker_end_turn(w->worker);
 	latest[id] = ++written;
 	assert_int_equal(apus_write(w, &(struct tick){id, written}), 0);
@@ -34,7 +34,7 @@ static void write_key(struct apus_writer *w, uint32_t id)
 
 static uint32_t open_count(const struct apus_writer *w)
 {
-	return w->dp->batch.count;
+	return w->dp->share.note_count;
 }
 
 static void await_received(uint64_t count)
@@ -154,6 +154,7 @@ static void the_write_beyond_max_instances_is_refused(void **state)
 static void two_writers_take_turns(void **state)
 {
 	(void)state;
+	write_key(writers[1], KEYS - 1); /* starts its timers */
 	write_key(writers[0], 1);
 	write_key(writers[0], 2);
 	assert_int_equal(open_count(writers[0]), 2);
