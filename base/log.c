@@ -313,9 +313,8 @@ static bool is_current_thread(void)
 	return is_current;
 }
 
-static void *log_main(void *unused)
+static void *log_main(void *)
 {
-	(void)unused;
 	while (is_current_thread()) {
 		int64_t due_ns = deliver(apus_mono_now().ns);
 		struct timespec due = {due_ns / APUS_NS_PER_SEC, due_ns % APUS_NS_PER_SEC};

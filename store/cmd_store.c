@@ -278,13 +278,12 @@ static int write_file(struct service *s, struct apus_config *config, uint32_t ma
 }
 
 /* SQLite maps the index of its log. A full disk that copies on write refuses even a page that it has. */
-static void on_bus_error(int number)
+static void on_bus_error(int)
 {
 	static const char text[] =
 		"apus store: the system has refused a page of a mapped file; if the disk is full, free some "
 		"space, or start the store again with a smaller --max-size\n";
 
-	(void)number;
 	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
 	_exit(EXIT_FAILED);
 }

@@ -11,21 +11,22 @@
 #define AUDIT_STEP_NS  (50 * NS_PER_MS)
 #define AUDIT_PAUSE_NS (86400000 * NS_PER_MS)
 /* The contact with other stores is noted twice a second, and saved at least this often. */
-#define SAVE_NS      (60000 * NS_PER_MS)
-#define APART_MIN_NS (1500 * NS_PER_MS)
+#define SAVE_NS          (60000 * NS_PER_MS)
+#define PARTITION_MIN_NS (1500 * NS_PER_MS)
 /* The first store that a returning one meets may have been away too, so later ones are asked for this long. */
 #define RETURN_NS (600000 * NS_PER_MS)
 
 /* ---- absences ---- */
 
-/* A new file has been apart only since its start. */
-static bool has_been_apart(const struct store *store)
+/* Whether the stores have long been partitioned. For a new file, the time counts from its start. */
+static bool was_partitioned(const struct store *store)
 {
 	const struct database *d = &store->database;
 	const bool is_new = !d->file.met_ns && !store->started_id;
-	const int64_t apart_ns = wall_now_ns() - (is_new ? store->started_wall_ns : d->file.met_ns);
+	const int64_t partitioned_ns =
+		wall_now_ns() - (is_new ? store->started_wall_ns : d->file.met_ns);
 
-	return apart_ns > APART_MIN_NS && apart_ns > d->retention.disposed_ns / 2;
+	return partitioned_ns > PARTITION_MIN_NS && partitioned_ns > d->retention.disposed_ns / 2;
 }
 
 void health_note_contact(struct store *store)
@@ -33,7 +34,7 @@ void health_note_contact(struct store *store)
 	struct database *d = &store->database;
 
 	/* Only health_compare_disposes() ends a long absence. An empty file has missed nothing. */
-	if (mirror_state(store).peer_count && (!d->last_id || !has_been_apart(store)))
+	if (mirror_state(store).peer_count && (!d->last_id || !was_partitioned(store)))
 		d->file.met_ns = wall_now_ns();
 	if (llabs(d->file.met_ns - store->health.saved_wall_ns) < SAVE_NS)
 		return;
@@ -46,7 +47,7 @@ bool health_compare_disposes(struct store *store, int64_t forgotten_wall_ns)
 	struct database *d = &store->database;
 	struct health *h = &store->health;
 
-	if (has_been_apart(store)) {
+	if (was_partitioned(store)) {
 		h->parted_wall_ns = d->file.met_ns;
 		h->back_wall_ns = wall_now_ns();
 	}

@@ -70,12 +70,11 @@ static void on_start(void *user, const char *name, const char **attributes)
 	b->open = e;
 }
 
-static void on_end(void *user, const char *name)
+static void on_end(void *user, const char *)
 {
 	struct builder *b = user;
 	struct element *e = b->open;
 
-	(void)name;
 	while (e && e->text_bytes && strchr(BLANKS, e->text[e->text_bytes - 1]))
 		e->text[--e->text_bytes] = '\0';
 	b->open = e ? e->parent : NULL;

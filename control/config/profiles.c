@@ -95,9 +95,8 @@ struct apus_profiles *apus_ctl_profiles_acquire(struct apus_profiles *set)
 	return set;
 }
 
-static void keep_node(void *profile)
+static void keep_node(void *)
 {
-	(void)profile;
 }
 
 void apus_ctl_profiles_release(struct apus_profiles *set)

@@ -5,13 +5,13 @@
  * A counterpart concerns an endpoint if the two share a partition, or if their QoS or types conflict,
  * which is reported across partitions too. Each list of a group is therefore indexed twice:
  *
- * - Each partition has a ring, and a member has an entry in the ring of each of its partitions. A member
- *   with a pattern is in the ring ANYWHERE instead, which every search visits. So is one for whose
- *   entries there is no memory.
+ * - Each partition has a circular list, with an entry for each of its members. A member with a
+ *   pattern is in the circular list ANYWHERE instead, which every search visits. So is a member for
+ *   whose entries there is no memory.
  * - Members with the same terms hash are adjacent in the list. If only its partition keeps one of
  *   them from matching, the same holds for the others in other partitions, and the search skips them.
  *
- * g->index_table finds the last entry of each ring and the last member of each such run.
+ * g->index_table finds the last entry of each circular list, and the last member of each such run.
  */
 #include "control/graph/internal.h"
 
@@ -27,7 +27,7 @@
 
 enum index_kind { BY_PARTITION, BY_TERMS };
 
-/* Names one ring or run. It is hashed as bytes, so it has no padding. */
+/* Names one circular list or run. It is hashed as bytes, so it has no padding. */
 struct key {
 	uint32_t group, hash;
 	uint16_t kind;
@@ -66,7 +66,7 @@ static uint32_t terms_hash(const struct apus_ctl_endpoint *e)
 	return (uint32_t)XXH3_64bits_withSeed(&r->qos, sizeof(r->qos), hash);
 }
 
-/* `idx` is an entry for a ring, and an endpoint for a run. */
+/* `idx` is an entry for a circular list, and an endpoint for a run. */
 static struct key key_of(const struct apus_ctl_graph *g, enum index_kind kind, uint32_t idx)
 {
 	const struct apus_ctl_endpoint *e =
@@ -87,7 +87,7 @@ static uint32_t slot_of(enum index_kind kind, uint32_t idx)
 	return 2 * idx + kind;
 }
 
-/* The last entry of a ring or endpoint of a run, or APUS_CTL_NONE if it is empty. */
+/* The last entry of a circular list or endpoint of a run, or APUS_CTL_NONE if it is empty. */
 static uint32_t last_of(const struct apus_ctl_graph *g, struct key key)
 {
 	uint32_t bits = bits_of(g, key), at = bits, slot;

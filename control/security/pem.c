@@ -42,11 +42,10 @@ time_t time_of(const ASN1_TIME *date)
 }
 
 /* Without this callback OpenSSL would ask the terminal, also for a peer's certificate. */
-static int give_passphrase(char *out, int room, int is_writing, void *user)
+static int give_passphrase(char *out, int room, int, void *user)
 {
 	const struct span *passphrase = user;
 
-	(void)is_writing;
 	if (!passphrase || !passphrase->bytes || passphrase->bytes > (size_t)room)
 		return -1;
 	memcpy(out, passphrase->at, passphrase->bytes);

@@ -128,11 +128,10 @@ void report_findings(struct apus_sec *s, apus_sec_finding_fn *visit, void *user)
 		visit(user, "former peer", s->former_problem, false);
 }
 
-static void log_finding(void *user, const char *subject, const char *text, bool is_problem)
+static void log_finding(void *user, const char *, const char *text, bool is_problem)
 {
 	const struct apus_sec *s = user;
 
-	(void)subject;
 	(is_problem ? s->host.warn : s->host.inform)(text);
 }
 

@@ -2,6 +2,7 @@
 /* The scan for overdue instances, and their tree; see deadlines.h. */
 #include "dataplane/core/deadlines.h"
 
+#include "base/treap.h"
 #include "dataplane/core/slice.h"
 
 #define NONE APUS_DP_DEADLINE_NONE
@@ -34,63 +35,37 @@ static uint32_t size_of(const struct apus_dp_deadlines *d, uint32_t idx)
 	return idx == NONE ? 0 : d->nodes[idx].tree_size;
 }
 
-/* The side of `at` on which a node belongs. Among equal phases the lower index is to the right. */
-static int side_of(const struct apus_dp_deadlines *d, uint32_t idx, int64_t phase, uint32_t at)
-{
-	int64_t there = phase_of(d, at);
+/* A change of the tree, and the phase of the node that it adds or removes. */
+struct change {
+	struct apus_dp_deadlines *d;
+	int64_t phase;
+};
 
-	return phase > there || (phase == there && idx < at);
+static void *child_of(void *change, uintptr_t idx, bool is_right)
+{
+	return &((struct change *)change)->d->nodes[idx].link[is_right];
 }
 
-static uint32_t resize(struct apus_dp_deadlines *d, uint32_t idx)
+/* Among equal phases the lower index is to the right. */
+static bool is_after(void *change, uintptr_t idx, uintptr_t other)
 {
-	struct apus_dp_deadline_node *n = &d->nodes[idx];
+	const struct change *c = change;
+	const int64_t there = phase_of(c->d, (uint32_t)other);
 
-	n->tree_size = 1 + size_of(d, n->link[LEFT]) + size_of(d, n->link[RIGHT]);
-	return idx;
+	return c->phase > there || (c->phase == there && idx < other);
 }
 
-/* This function and the next two return the new root of the subtree. */
-static uint32_t insert(struct apus_dp_deadlines *d, uint32_t at, uint32_t idx, int64_t phase)
+static uint64_t priority_of(void *, uintptr_t idx)
 {
-	uint32_t child;
-	int side;
-
-	if (at == NONE)
-		return resize(d, idx);
-	side = side_of(d, idx, phase, at);
-	child = d->nodes[at].link[side] = insert(d, d->nodes[at].link[side], idx, phase);
-	if (apus_hash_number(child) <= apus_hash_number(at))
-		return resize(d, at);
-	d->nodes[at].link[side] = d->nodes[child].link[!side];
-	d->nodes[child].link[!side] = resize(d, at);
-	return resize(d, child);
+	return apus_hash_number(idx);
 }
 
-static uint32_t join(struct apus_dp_deadlines *d, uint32_t left, uint32_t right)
+static uint32_t *tree_size_of(void *change, uintptr_t idx)
 {
-	if (left == NONE || right == NONE)
-		return left == NONE ? right : left;
-	if (apus_hash_number(left) > apus_hash_number(right)) {
-		d->nodes[left].link[RIGHT] = join(d, d->nodes[left].link[RIGHT], right);
-		return resize(d, left);
-	}
-	d->nodes[right].link[LEFT] = join(d, left, d->nodes[right].link[LEFT]);
-	return resize(d, right);
+	return &((struct change *)change)->d->nodes[idx].tree_size;
 }
 
-static uint32_t erase(struct apus_dp_deadlines *d, uint32_t at, uint32_t idx, int64_t phase)
-{
-	struct apus_dp_deadline_node *n = &d->nodes[at];
-	int side;
-
-	if (at == idx)
-		return join(d, n->link[LEFT], n->link[RIGHT]);
-	side = side_of(d, idx, phase, at);
-	n->link[side] = erase(d, n->link[side], idx, phase);
-	n->tree_size--;
-	return at;
-}
+static const struct apus_treap_ops tree = {child_of, is_after, priority_of, tree_size_of, NONE};
 
 /* What one descent finds out about a phase. */
 struct cut {
@@ -143,7 +118,7 @@ static void bank(struct apus_dp_deadlines *d, uint32_t idx, struct apus_mono now
 void apus_dp_deadlines_stop(struct apus_dp_deadlines *d, uint32_t idx, struct apus_mono now)
 {
 	if (*active_of(d, idx) < 0) {
-		d->root = erase(d, d->root, idx, phase_of(d, idx));
+		apus_treap_remove(&tree, &(struct change){d, phase_of(d, idx)}, &d->root, idx);
 		d->tree_periods -= (uint64_t)(-*active_of(d, idx) / d->period_ns);
 	}
 	bank(d, idx, now);
@@ -188,8 +163,7 @@ static int64_t scan_instance(struct apus_dp_deadlines *d, struct scan *s, uint32
 	if (since_ns > s->overdue_ns)
 		return INT64_MAX - since_ns;
 	*active_of(d, idx) = -since_ns;
-	d->nodes[idx] = (struct apus_dp_deadline_node){{NONE, NONE}, 1};
-	d->root = insert(d, d->root, idx, phase_of(d, idx));
+	apus_treap_insert(&tree, &(struct change){d, phase_of(d, idx)}, &d->root, idx);
 	d->tree_periods += (uint64_t)(since_ns / d->period_ns);
 	s->left -= INSERT_COST;
 	return 0;

@@ -24,7 +24,7 @@ enum {
 /** A pattern in a stage has fewer characters. */
 #define APUS_DP_PATTERN_STATES 64
 
-enum apus_dp_stage_kind {
+enum apus_dp_stage_kind : uint8_t {
 	APUS_DP_STAGE_NUMBER,  /* intervals of ordered keys */
 	APUS_DP_STAGE_ORDER,   /* intervals of apus_dp_text_key() */
 	APUS_DP_STAGE_TEXT,    /* texts, by their hashes */
@@ -53,7 +53,7 @@ struct apus_dp_pattern_state {
 };
 
 struct apus_dp_stage {
-	uint8_t kind; /* enum apus_dp_stage_kind */
+	enum apus_dp_stage_kind kind;
 	uint32_t edge_count;
 	uint32_t count;       /* of rows or states */
 	uint64_t starts;      /* the filters whose first test is here */

@@ -17,7 +17,7 @@
 #define APUS_DP_QUICK_TESTS 16
 
 /** How a test gets the value that it compares with its interval. */
-enum apus_dp_quick_op {
+enum apus_dp_quick_op : uint8_t {
 	APUS_DP_QUICK_32,     /* an integer of 32 bits; the interval wraps at 2^32 */
 	APUS_DP_QUICK_64,     /* an integer of 64 bits, or a double */
 	APUS_DP_QUICK_TEXT,   /* `low` is the text, and `span` is its length */
@@ -26,7 +26,7 @@ enum apus_dp_quick_op {
 
 /** One test. Its targets are as in struct apus_dp_test. */
 struct apus_dp_quick_test {
-	uint8_t op;        /* enum apus_dp_quick_op */
+	enum apus_dp_quick_op op;
 	uint8_t load;      /* enum apus_dp_load */
 	uint8_t text_bits; /* of a word that ends with the text, the bits in front of the text */
 	bool is_behind;    /* `offset` counts from the first member behind the string */

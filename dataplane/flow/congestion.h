@@ -20,7 +20,7 @@
 /** What a reader keeps behind a hole. */
 #define APUS_DP_WINDOW_MAX_BYTES (INT64_C(16) << 20)
 
-enum apus_dp_path_mode {
+enum apus_dp_path_mode : uint8_t {
 	APUS_DP_PATH_FREE, /* no limit has shown lately: no pace, and at least the first window */
 	APUS_DP_PATH_STEERING,  /* congested: the window keeps the path's own queue short */
 	APUS_DP_PATH_COMPETING, /* congested: another flow fills the queue, so CUBIC applies */
@@ -34,7 +34,7 @@ enum apus_dp_cap_state {
 	APUS_DP_CAP_RELEASING, /* the loss was random, so the cap grows in spite of it */
 };
 
-enum apus_dp_drain {
+enum apus_dp_drain : uint8_t {
 	APUS_DP_DRAIN_NONE,
 	APUS_DP_DRAIN_EMPTYING, /* the window is closed */
 	APUS_DP_DRAIN_EMPTY,    /* the sender has to ask for an answer now */
@@ -49,10 +49,10 @@ struct apus_dp_congestion {
 	uint32_t ask_bytes;    /* between two requests for an answer */
 	uint32_t buffer_bytes; /* of the receiver */
 	bool is_congested;     /* follows from the mode; until `congested_until` */
-	uint8_t mode;          /* enum apus_dp_path_mode */
-	uint8_t drain;         /* enum apus_dp_drain */
-	int64_t ask_pause_ns;  /* between routine requests, so that their answers do not queue */
-	int64_t pace;          /* 0: none */
+	enum apus_dp_path_mode mode;
+	enum apus_dp_drain drain;
+	int64_t ask_pause_ns; /* between routine requests, so that their answers do not queue */
+	int64_t pace;         /* 0: none */
 	struct apus_mono paid_until; /* no turn begins earlier */
 
 	/* The estimates. */

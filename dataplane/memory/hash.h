@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A hash table of the indices of items that the caller stores and compares. It uses linear probing
- * and backward-shift deletion. A bucket has an index and the lowest bits of its hash, so a search
- * rarely visits a wrong item.
+ * A hash table of base/buckets.h that owns its memory, and can grow.
  *
  * Growth takes constant time. Each addition carries a few buckets over to the next table, from the
  * last one down. Until that is done the present table is searched first, and takes the new items that
@@ -12,21 +10,21 @@
 #ifndef APUS_DATAPLANE_CORE_HASH_H
 #define APUS_DATAPLANE_CORE_HASH_H
 
+#include "base/buckets.h"
 #include "dataplane/memory/block.h"
 
-#define APUS_DP_HASH_END UINT32_MAX
+#define APUS_DP_HASH_END APUS_BUCKETS_NONE
 
 struct apus_dp_buckets {
-	uint32_t *at; /* hash << idx_bits | (index + 1); 0: empty */
-	uint32_t count, idx_bits;
+	struct apus_buckets table;
 	struct apus_dp_block block;
 };
 
 /** All zero is a table without room. */
 struct apus_dp_hash {
 	struct apus_dp_buckets now, next;
-	uint32_t
-		unmoved; /* during growth: the first buckets of `now`, which have yet to be carried over */
+	/* During growth: the first buckets of `now`, which have yet to be carried over. */
+	uint32_t unmoved;
 };
 
 /** How a table reaches its owner. */
@@ -48,53 +46,39 @@ void apus_dp_hash_fini(struct apus_dp_hash *t, struct apus_budget *budget);
 void apus_dp_hash_add(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx);
 void apus_dp_hash_remove(struct apus_dp_hash *t, struct apus_dp_hash_owner owner, uint32_t idx);
 
-static inline uint32_t apus_dp_buckets_home(const struct apus_dp_buckets *b, uint32_t hash)
-{
-	return (uint32_t)((uint64_t)hash * b->count >> 32);
-}
-
-static inline uint32_t apus_dp_buckets_after(const struct apus_dp_buckets *b, uint32_t at)
-{
-	return APUS_LIKELY(at + 1 < b->count) ? at + 1 : 0;
-}
-
 /** True if the buckets from the home of a hash up to `end` have yet to be carried over. Then no item
  *  with that hash needs the next table. */
 static inline bool apus_dp_hash_stays(const struct apus_dp_hash *t, uint32_t hash, uint32_t end)
 {
-	return apus_dp_buckets_home(&t->now, hash) <= end && end < t->unmoved;
+	return apus_buckets_home(&t->now.table, hash) <= end && end < t->unmoved;
 }
 
 struct apus_dp_hash_search {
-	const struct apus_dp_buckets *buckets;
+	const struct apus_buckets *buckets;
 	uint32_t hash, at;
 };
 
 static inline struct apus_dp_hash_search apus_dp_hash_begin(const struct apus_dp_hash *t,
 							    uint32_t hash)
 {
-	return (struct apus_dp_hash_search){&t->now, hash, apus_dp_buckets_home(&t->now, hash)};
+	return (struct apus_dp_hash_search){&t->now.table, hash,
+					    apus_buckets_home(&t->now.table, hash)};
 }
 
 /** Returns the next index that may have the hash, or APUS_DP_HASH_END. */
 static APUS_ALWAYS_INLINE uint32_t apus_dp_hash_next(const struct apus_dp_hash *t,
 						     struct apus_dp_hash_search *s)
 {
-	for (;;) {
-		const struct apus_dp_buckets *b = s->buckets;
-		const uint32_t bucket = b->at[s->at], place = bucket ^ s->hash << b->idx_bits;
+	uint32_t idx;
 
-		if (APUS_LIKELY(bucket)) {
-			s->at = apus_dp_buckets_after(b, s->at);
-			if (place >> b->idx_bits == 0)
-				return place - 1;
-		} else if (t->unmoved && b == &t->now && !apus_dp_hash_stays(t, s->hash, s->at)) {
-			s->buckets = &t->next;
-			s->at = apus_dp_buckets_home(&t->next, s->hash);
-		} else {
+	while (!apus_buckets_next(s->buckets, s->hash, &s->at, &idx)) {
+		if (!t->unmoved || s->buckets != &t->now.table ||
+		    apus_dp_hash_stays(t, s->hash, s->at))
 			return APUS_DP_HASH_END;
-		}
+		s->buckets = &t->next.table;
+		s->at = apus_buckets_home(&t->next.table, s->hash);
 	}
+	return idx;
 }
 
 #endif

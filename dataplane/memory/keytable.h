@@ -106,7 +106,7 @@ static APUS_ALWAYS_INLINE struct apus_dp_key apus_dp_key_for(const struct apus_d
 /** Starts to fetch the first cache line that a search will need… */
 static inline void apus_dp_keytable_prefetch(const struct apus_dp_keytable *t, uint32_t hash)
 {
-	__builtin_prefetch(&t->hash.now.at[apus_dp_buckets_home(&t->hash.now, hash)]);
+	__builtin_prefetch(&t->hash.now.table.at[apus_buckets_home(&t->hash.now.table, hash)]);
 }
 
 /** …and, some time later, the second. Returns the index that the key probably has, or APUS_DP_NO_KEY. */

@@ -20,9 +20,8 @@
 
 /* ---- what the history calls ----------------------------------------------------------------- */
 
-static void retain_slot(void *context, uintptr_t slot_ref)
+static void retain_slot(void *, uintptr_t slot_ref)
 {
-	(void)context;
 	apus_dp_slot_of(slot_ref)->holders++;
 }
 

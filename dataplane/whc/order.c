@@ -1,37 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Chunks of samples: their tree, their merging and the search; see order.h. */
+#include "base/treap.h"
 #include "dataplane/whc/cache.h"
 
 #define PLACES APUS_DP_CHUNK_PLACES
 
-/* The new chunk has the highest key, so it belongs on the right edge of the tree. */
-static void insert(struct apus_dp_order *o, uint32_t chunk)
+static void *child_of(void *chunks, uintptr_t chunk, bool is_right)
 {
-	uint32_t *link = &o->root;
-
-	while (*link &&
-	       apus_hash_number(o->chunks[*link].from) > apus_hash_number(o->chunks[chunk].from))
-		link = &o->chunks[*link].child[1];
-	o->chunks[chunk].child[0] = *link;
-	*link = chunk;
+	return &((struct apus_dp_chunk *)chunks)[chunk].child[is_right];
 }
+
+static bool is_after(void *chunks, uintptr_t chunk, uintptr_t other)
+{
+	const struct apus_dp_chunk *all = chunks;
+
+	return all[chunk].from > all[other].from;
+}
+
+/* A new chunk has the highest key. */
+static bool is_after_all(void *, uintptr_t, uintptr_t)
+{
+	return true;
+}
+
+static uint64_t priority_of(void *chunks, uintptr_t chunk)
+{
+	return apus_hash_number((uint64_t)((struct apus_dp_chunk *)chunks)[chunk].from);
+}
+
+static const struct apus_treap_ops tree = {child_of, is_after, priority_of},
+				   tree_at_end = {child_of, is_after_all, priority_of};
 
 static void erase(struct apus_dp_order *o, uint32_t chunk)
 {
 	struct apus_dp_chunk *all = o->chunks, *r = &all[chunk];
-	uint32_t *link = &o->root, *child = r->child;
 
-	while (*link != chunk)
-		link = &all[*link].child[r->from > all[*link].from];
-	while (child[0] && child[1]) {
-		const int side =
-			apus_hash_number(all[child[1]].from) > apus_hash_number(all[child[0]].from);
-
-		*link = child[side];
-		link = &all[child[side]].child[!side];
-		child[side] = *link;
-	}
-	*link = child[0] | child[1];
+	apus_treap_remove(&tree, all, &o->root, chunk);
 	all[r->prev].next = r->next;
 	all[r->next].prev = r->prev;
 	r->next = o->first_free;
@@ -94,7 +98,7 @@ void apus_dp_order_open(struct apus_dp_order *o, struct apus_dp_entry *entries, 
 	all[chunk] = (struct apus_dp_chunk){.from = from, .prev = all[0].prev};
 	all[all[0].prev].next = chunk;
 	all[0].prev = chunk;
-	insert(o, chunk);
+	apus_treap_insert(&tree_at_end, all, &o->root, chunk);
 	o->end = chunk * PLACES;
 }
 

@@ -252,12 +252,10 @@ static void schedule_checkpoint(struct database *d)
 	d->disk->warn_bytes = room / 2 < WARN_BYTES ? room / 2 : WARN_BYTES;
 }
 
-static int on_commit(void *database, sqlite3 *db, const char *schema, int frames)
+static int on_commit(void *database, sqlite3 *, const char *, int frames)
 {
 	struct database *d = database;
 
-	(void)db;
-	(void)schema;
 	d->wal_bytes = (uint64_t)(frames * d->page_bytes);
 	return SQLITE_OK;
 }

@@ -125,9 +125,8 @@ static struct apus_bytes bytes_of(sqlite3_value *value)
 	return (struct apus_bytes){data, (size_t)sqlite3_value_bytes(value)};
 }
 
-static void same_type(sqlite3_context *call, int count, sqlite3_value **values)
+static void same_type(sqlite3_context *call, int, sqlite3_value **values)
 {
-	(void)count;
 	sqlite3_result_int(call, apus_store_same_type(bytes_of(values[0]), bytes_of(values[1])));
 }
 

@@ -263,9 +263,8 @@ static void note_locked(struct database *d)
 	d->has_warned = true;
 }
 
-static int wait_for_lock(void *database, int attempts)
+static int wait_for_lock(void *database, int)
 {
-	(void)attempts;
 	note_locked(database);
 	sqlite3_sleep(BUSY_MS);
 	return 1;

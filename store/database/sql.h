@@ -7,6 +7,8 @@
 
 #include "store/database/database.h"
 
+#include <stdckdint.h>
+
 #define NS_PER_SEC INT64_C(1000000000)
 
 /* ---- sql.c ---- */
@@ -296,8 +298,7 @@ static inline int64_t end_of(int64_t from_ns, int64_t duration_ns)
 {
 	int64_t end_ns;
 
-	if (duration_ns == APUS_INFINITE_NS ||
-	    __builtin_add_overflow(from_ns, duration_ns, &end_ns))
+	if (duration_ns == APUS_INFINITE_NS || ckd_add(&end_ns, from_ns, duration_ns))
 		return INT64_MAX;
 	return end_ns;
 }

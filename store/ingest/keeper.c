@@ -2,6 +2,7 @@
 /* Decides what becomes of each change: its version, its instance and its origin; see store.h. */
 #include "store/store.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <xxhash.h>
@@ -501,7 +502,7 @@ static int64_t stored_time(struct database *d, const struct change *c)
 		return sample->seq <= c->origin->heard_seq && !c->depth
 			       ? database_ended_by(d, c->origin, sample->reception_time_ns)
 			       : sample->reception_time_ns;
-	if (!time_ns && !__builtin_mul_overflow(c->origin->first_logical_time, 1000, &time_ns))
+	if (!time_ns && !ckd_mul(&time_ns, c->origin->first_logical_time, 1000))
 		raise_to(&time_ns, sample->source_time_ns);
 	return time_ns < sample->reception_time_ns ? time_ns : sample->reception_time_ns;
 }

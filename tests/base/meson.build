@@ -14,3 +14,5 @@ test('thread', executable('test_thread', 'test_thread.c', dependencies: [apus_in
   suite: 'unit')
 test('range_sets', executable('test_range_sets', 'test_ranges.c', include_directories: root, dependencies: cmocka),
   suite: 'unit')
+test('containers', executable('test_containers', 'test_containers.c', include_directories: root, dependencies: cmocka),
+  suite: 'unit')

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,7 +62,7 @@ static int read_since(const char *text, int64_t *time_ns_out)
 
 	timegm(&day); /* moves a day that the month lacks into the next */
 	if (rest && day.tm_mday == date.tm_mday && (!*rest || strcmp(rest, "Z") == 0) &&
-	    !__builtin_mul_overflow(*rest ? timegm(&date) : mktime(&date), NS_PER_SEC, time_ns_out))
+	    !ckd_mul(time_ns_out, *rest ? timegm(&date) : mktime(&date), NS_PER_SEC))
 		return EXIT_DONE;
 	errno = 0;
 	*time_ns_out = strtoll(text, &end, 10);

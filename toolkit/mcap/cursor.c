@@ -8,6 +8,8 @@
  */
 #include "toolkit/mcap/source.h"
 
+#include "base/shared/heap.h"
+
 #include <inttypes.h>
 
 /* A span in memory. */
@@ -109,34 +111,22 @@ static size_t heap_count(const struct mcap_cursor *c)
 	return c->heap.bytes / sizeof(struct loaded);
 }
 
-/* Swaps a child with its parent if the child is due first. */
-static bool promote(struct loaded *child, struct loaded *parent)
+static bool is_before(const void *heap, size_t i, size_t j)
 {
-	struct loaded was;
+	const struct loaded *a = (const struct loaded *)heap + i, *b = (const struct loaded *)heap + j;
 
-	if (child->next_ns != parent->next_ns ? child->next_ns > parent->next_ns
-					      : child->file_offset > parent->file_offset)
-		return false;
-	was = *parent;
-	*parent = *child;
-	*child = was;
-	return true;
+	return a->next_ns != b->next_ns ? a->next_ns < b->next_ns : a->file_offset < b->file_offset;
 }
 
-static void sift_down(struct mcap_cursor *c)
+static void swap(void *heap, size_t i, size_t j)
 {
-	struct loaded *heap = heap_of(c);
+	struct loaded *all = heap, was = all[i];
 
-	for (size_t child = 1; child < heap_count(c); child = 2 * child + 1) {
-		const struct loaded *a = &heap[child], *b = a + 1;
-
-		if (child + 1 < heap_count(c))
-			child += b->next_ns != a->next_ns ? b->next_ns < a->next_ns
-							  : b->file_offset < a->file_offset;
-		if (!promote(&heap[child], &heap[(child - 1) / 2]))
-			break;
-	}
+	all[i] = all[j];
+	all[j] = was;
 }
+
+static const struct apus_heap_ops by_due_time = {is_before, swap};
 
 static void load(struct mcap_cursor *c, struct mcap_span *span)
 {
@@ -158,9 +148,7 @@ static void load(struct mcap_cursor *c, struct mcap_span *span)
 	}
 	c->loaded_bytes += memory_of(l);
 	*l = (struct loaded){0};
-	for (size_t i = heap_count(c) - 1; i > 0; i = (i - 1) / 2)
-		if (!promote(&heap_of(c)[i], &heap_of(c)[(i - 1) / 2]))
-			break;
+	apus_heap_fix(&by_due_time, heap_of(c), heap_count(c), heap_count(c) - 1);
 }
 
 /* Loads the spans that may hold the next message. */
@@ -217,7 +205,7 @@ bool mcap_cursor_next(struct mcap_cursor *c, struct mcap_message *message_out)
 		*first = first[heap_count(c) - 1];
 		c->heap.bytes -= sizeof(*first);
 	}
-	sift_down(c);
+	apus_heap_fix(&by_due_time, heap_of(c), heap_count(c), 0);
 	return true;
 }
 

@@ -82,11 +82,10 @@ static bool is_alias(const char *path)
 	       strcmp(path, path_in("public", strrchr(real, '/') + 1).text) != 0;
 }
 
-static int list_file(const char *path, const struct stat *info, int kind, struct FTW *place)
+static int list_file(const char *path, const struct stat *, int kind, struct FTW *place)
 {
 	const char *name = path + place->base, *suffix = strstr(name, "cert.pem");
 
-	(void)info;
 	if (kind != FTW_F || is_alias(path))
 		return 0;
 	if (suffix && strcmp(suffix, "cert.pem") == 0)

@@ -292,9 +292,8 @@ int metrics_serve(const char *address, const struct survey_scope *scope)
 	return EXIT_DONE;
 }
 #else
-int metrics_serve(const char *address, const struct survey_scope *scope)
+int metrics_serve(const char *address, const struct survey_scope *)
 {
-	(void)scope;
 	return complain_failed("--listen %s: this build has no HTTP server (libmicrohttpd)",
 			       address);
 }

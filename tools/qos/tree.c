@@ -67,11 +67,10 @@ static int refuse_entity(XML_Parser parser, const char *context, const char *bas
 }
 
 /* Teaches Expat an encoding of one byte for each character, such as windows-1252. */
-static int on_encoding(void *user, const char *name, XML_Encoding *out)
+static int on_encoding(void *, const char *name, XML_Encoding *out)
 {
 	iconv_t converter = iconv_open("WCHAR_T", name);
 
-	(void)user;
 	if ((intptr_t)converter == -1)
 		return XML_STATUS_ERROR;
 	for (int i = 0; i < 256; i++) {

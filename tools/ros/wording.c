@@ -82,9 +82,8 @@ static void print_translated(FILE *to, const char *text)
 }
 
 /* The library's own format. */
-static void print_log(void *user, enum apus_log_level level, const char *message)
+static void print_log(void *, enum apus_log_level level, const char *message)
 {
-	(void)user;
 	flockfile(stderr);
 	fprintf(stderr, "apus: %s: ", level == APUS_LOG_ERROR ? "error" : "warning");
 	print_translated(stderr, message);

@@ -30,12 +30,11 @@ static void arm(void *user)
 			  apus_dp_backlog_retry_at(t->worker->config.queue, apus_mono_now()));
 }
 
-static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
+static void on_timer(struct apus_dp_timer *timer, struct apus_mono)
 {
 	struct apus_ctl_backlog_timer *t = (void *)timer;
 	struct apus_dp_queue *queue = t->worker->config.queue;
 
-	(void)now;
 	apus_dp_backlog_resume(queue);
 	if (queue->is_backlogged)
 		arm(t);

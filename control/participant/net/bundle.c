@@ -11,6 +11,7 @@
  */
 #include "control/participant/net/net.h"
 
+#include "base/buckets.h"
 #include "base/fresh.h"
 
 /* Fits every path: the base size of mtu.c. */
@@ -33,7 +34,7 @@ struct apus_ctl_bundler {
 	struct apus_dp_timer timer;
 	int64_t hold_ns;
 	uint32_t used_count;                /* entries of `bundles` that have an address */
-	uint16_t by_addr[2 * BUNDLE_COUNT]; /* hash table of indices into `bundles`, plus 1 */
+	uint32_t by_addr[2 * BUNDLE_COUNT]; /* hash table of `bundles` */
 	struct bundle bundles[BUNDLE_COUNT];
 	uint8_t bytes[BUNDLE_COUNT][BUNDLE_BYTES];
 };
@@ -60,26 +61,26 @@ static void send_all(struct apus_ctl_bundler *b)
 	apus_dp_wheel_cancel(&b->worker->wheel, &b->timer);
 }
 
-static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
+static void on_timer(struct apus_dp_timer *timer, struct apus_mono)
 {
-	(void)now;
 	send_all((void *)((char *)timer - offsetof(struct apus_ctl_bundler, timer)));
 }
 
 /* Returns the index of an address's bundle, which may be new. */
 static uint32_t bundle_of(struct apus_ctl_bundler *b, const struct apus_dp_addr *to)
 {
-	uint32_t at;
+	const struct apus_buckets table = apus_buckets_over(b->by_addr, 2 * BUNDLE_COUNT);
+	uint32_t hash, at;
 
 	if (b->used_count == BUNDLE_COUNT)
 		send_all(b);
-	memcpy(&at, to->ip + 12, sizeof(at));
-	at = ((at ^ to->port) * UINT32_C(0x9e3779b1) >> 16) % (2 * BUNDLE_COUNT);
-	for (; b->by_addr[at]; at = (at + 1) % (2 * BUNDLE_COUNT))
-		if (apus_dp_addr_equal(&b->bundles[b->by_addr[at] - 1].to, to))
-			return b->by_addr[at] - 1u;
+	memcpy(&hash, to->ip + 12, sizeof(hash));
+	hash = (hash ^ to->port) * UINT32_C(0x9e3779b1);
+	at = apus_buckets_find(&table, hash, to, sizeof(*to), &b->bundles->to, sizeof(*b->bundles));
+	if (b->by_addr[at])
+		return apus_buckets_get(&table, at);
 	b->bundles[b->used_count].to = *to;
-	b->by_addr[at] = (uint16_t)++b->used_count;
+	apus_buckets_set(&table, at, hash, b->used_count++);
 	if (!apus_dp_timer_armed(&b->timer))
 		apus_dp_wheel_arm(&b->worker->wheel, &b->timer,
 				  apus_mono_add(apus_mono_now(), b->hold_ns));

@@ -138,12 +138,11 @@ static uint16_t stamp_of(struct apus_mono now)
 	return (uint16_t)(now.ns / APUS_NS_PER_MS * 2);
 }
 
-void apus_ctl_paths_probe(void *user, struct apus_ctl_participant *peer, struct apus_ctl_address *a,
+void apus_ctl_paths_probe(void *user, struct apus_ctl_participant *, struct apus_ctl_address *a,
 			  struct apus_mono now)
 {
 	const struct apus_participant *p = user;
 
-	(void)peer;
 	p->net->paths->has_news = true; /* add_pair() schedules the next probe */
 	a->probes[APUS_CTL_PROBE_NETWORK].sent = now;
 	a->probes[APUS_CTL_PROBE_NETWORK].count++;

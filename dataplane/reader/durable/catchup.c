@@ -15,6 +15,8 @@
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
 
+#include <stdckdint.h>
+
 /* How long a new reader waits to discover a first store, and further ones. */
 #define SEARCH_NS    APUS_NS_PER_SEC
 #define DISCOVERY_NS (250 * APUS_NS_PER_MS)
@@ -218,7 +220,7 @@ static void await_rest(struct apus_dp_reader_state *s, uint64_t count)
 
 	w->wanted = apus_seq_max(w->wanted,
 				 apus_seq_max(s->durable.shed, s->durable.source.offered.seq));
-	if (__builtin_add_overflow(w->wanted, count, &w->wanted))
+	if (ckd_add(&w->wanted, w->wanted, count))
 		w->wanted = INT64_MAX;
 	w->doubtful += count;
 	begin_hold(d, now);
@@ -246,7 +248,7 @@ uint64_t apus_dp_catchup_lose(struct apus_dp_reader_state *s, uint64_t count)
 	}
 	/* A route only counts. The writer's history is whole behind `shed`, which bounds the numbers. */
 	w->wanted = apus_seq_max(w->wanted, apus_seq_max(d->shed, d->source.offered.seq));
-	if (__builtin_add_overflow(w->wanted, count, &w->wanted))
+	if (ckd_add(&w->wanted, w->wanted, count))
 		w->wanted = INT64_MAX;
 	w->doubtful += count;
 	return s->reader->durable.catchup.is_holding ? 0 : settle(w);

@@ -2,6 +2,7 @@
 /* The next samples of an ordered subscriber's readers, in their order; see heads.h. */
 #include "dataplane/reader/order/heads.h"
 
+#include "base/treap.h"
 #include "dataplane/rhc/history.h"
 
 /* ---- the trees ------------------------------------------------------------------------------ */
@@ -13,11 +14,29 @@ static int compare_publishers(const struct apus_dp_head *a, const struct apus_dp
 	return (a->publisher[k] > b->publisher[k]) - (a->publisher[k] < b->publisher[k]);
 }
 
-static bool is_later(struct apus_dp_heads *heads, enum apus_dp_head_tree tree,
-		     const struct apus_dp_head *a, const struct apus_dp_head *b)
+/* One of the trees, as base/treap.h passes it on. */
+struct tree {
+	struct apus_dp_heads *heads;
+	enum apus_dp_head_tree kind;
+};
+
+static struct apus_dp_head *head_of(uintptr_t node)
 {
-	heads->steps++;
-	if (tree == APUS_DP_BY_NUMBER) {
+	return (struct apus_dp_head *)node;
+}
+
+static void *child_of(void *tree, uintptr_t node, bool is_right)
+{
+	return (void *)&head_of(node)->below[((struct tree *)tree)->kind][is_right];
+}
+
+static bool is_later(void *tree, uintptr_t node, uintptr_t other)
+{
+	const struct apus_dp_head *a = head_of(node), *b = head_of(other);
+	const struct tree *t = tree;
+
+	t->heads->steps++;
+	if (t->kind == APUS_DP_BY_NUMBER) {
 		const int order = compare_publishers(a, b);
 
 		if (order || a->number != b->number)
@@ -26,49 +45,27 @@ static bool is_later(struct apus_dp_heads *heads, enum apus_dp_head_tree tree,
 	return a->stamp > b->stamp;
 }
 
-static uint64_t priority_of(const struct apus_dp_head *head)
+static uint64_t priority_of(void *, uintptr_t node)
 {
-	const uint64_t mixed = head->stamp * UINT64_C(0x9e3779b97f4a7c15);
+	const uint64_t mixed = head_of(node)->stamp * UINT64_C(0x9e3779b97f4a7c15);
 
 	return (mixed ^ mixed >> 32) * UINT64_C(0xd6e8feb86659fd93);
 }
 
+static const struct apus_treap_ops ops = {child_of, is_later, priority_of, .has_pointers = true};
+
 static void insert(struct apus_dp_heads *heads, enum apus_dp_head_tree tree,
 		   struct apus_dp_head *head)
 {
-	struct apus_dp_head **link = &heads->roots[tree];
-	struct apus_dp_head **ends[] = {&head->below[tree][0], &head->below[tree][1]};
-
-	while (*link && priority_of(*link) > priority_of(head))
-		link = &(*link)->below[tree][is_later(heads, tree, head, *link)];
-	/* The tree below is split into the two subtrees of the new head. */
-	for (struct apus_dp_head *rest = *link; rest;) {
-		const bool side = is_later(heads, tree, rest, head);
-
-		*ends[side] = rest;
-		ends[side] = &rest->below[tree][!side];
-		rest = *ends[side];
-	}
-	*ends[0] = *ends[1] = NULL;
-	*link = head;
+	apus_treap_insert(&ops, &(struct tree){heads, tree}, (void *)&heads->roots[tree],
+			  (uintptr_t)head);
 }
 
 static void take_out(struct apus_dp_heads *heads, enum apus_dp_head_tree tree,
 		     const struct apus_dp_head *head)
 {
-	struct apus_dp_head **link = &heads->roots[tree];
-	struct apus_dp_head *rests[] = {head->below[tree][0], head->below[tree][1]};
-
-	while (*link != head)
-		link = &(*link)->below[tree][is_later(heads, tree, head, *link)];
-	while (rests[0] && rests[1]) {
-		const bool side = priority_of(rests[1]) > priority_of(rests[0]);
-
-		*link = rests[side];
-		link = &(*link)->below[tree][!side];
-		rests[side] = *link;
-	}
-	*link = rests[!rests[0]];
+	apus_treap_remove(&ops, &(struct tree){heads, tree}, (void *)&heads->roots[tree],
+			  (uintptr_t)head);
 }
 
 /* The head with the lowest number of the publisher of `of`, or NULL. */

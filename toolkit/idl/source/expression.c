@@ -2,6 +2,7 @@
 /* Evaluation by precedence climbing (IDL 4.2 §7.4.1.4.3); see expression.h. */
 #include "toolkit/idl/source/expression.h"
 
+#include "base/shared/utf8.h"
 #include "toolkit/idl/names.h"
 #include "toolkit/idl/source/outline.h"
 
@@ -72,15 +73,16 @@ static char read_character(const char **text)
 /* `text` follows L'. It has an escape, or one character in UTF-8. */
 static struct idl_value read_wide_character(const char *text)
 {
+	const size_t length = apus_utf8_length(text, SIZE_MAX);
 	unsigned long code = (unsigned char)*text;
 	char *end;
 
 	if (text[0] == '\\' && (text[1] == 'u' || text[1] == 'x')) {
 		code = strtoul(text + 2, &end, 16);
 		text = end;
-	} else if (code >= 0xc0) {
-		for (code &= code < 0xe0 ? 0x1f : code < 0xf0 ? 0xf : 7; (*++text & 0xc0) == 0x80;)
-			code = code << 6 | (*text & 0x3f);
+	} else if (length > 1) {
+		code = apus_utf8_code(text);
+		text += length;
 	} else if (code) {
 		code = (unsigned char)read_character(&text);
 	}
