@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The lists of entries by state; see state_index.h. */
+#include "base/treap.h"
 #include "dataplane/core/watch.h"
 #include "dataplane/rhc/walk.h"
 
@@ -25,50 +26,36 @@ static bool is_post(uint32_t idx)
 	return hash_of(idx) / (UINT32_MAX / APUS_DP_POST_SPACING + 1) == idx % APUS_DP_POST_SPACING;
 }
 
-static bool is_above(uint32_t a, uint32_t b)
+static uint64_t priority_of(void *, uintptr_t post)
 {
-	return hash_of(a) * APUS_DP_POST_SPACING > hash_of(b) * APUS_DP_POST_SPACING;
+	const uint32_t priority = hash_of((uint32_t)post) * APUS_DP_POST_SPACING;
+
+	return priority;
 }
 
-static uint32_t *subtree(struct apus_dp_history *h, uint32_t post, bool is_newer)
+static void *subtree(void *history, uintptr_t post, bool is_newer)
 {
+	const struct apus_dp_history *h = history;
 	struct apus_dp_links *own = &h->index.posts[post / APUS_DP_POST_SPACING];
 
 	return is_newer ? &own->next : &own->prev;
 }
 
-static APUS_NOINLINE void add_post(struct apus_dp_history *h, uint32_t *link, uint32_t idx)
+static bool is_newer_than(void *history, uintptr_t post, uintptr_t other)
 {
-	uint32_t *ends[] = {subtree(h, idx, false), subtree(h, idx, true)};
-
-	while (*link != NONE && is_above(*link, idx))
-		link = subtree(h, *link, stamp_of(h, idx) > stamp_of(h, *link));
-	/* The tree below is split into the two subtrees of the new post. */
-	for (uint32_t rest = *link; rest != NONE;) {
-		const bool is_newer = stamp_of(h, rest) > stamp_of(h, idx);
-
-		*ends[is_newer] = rest;
-		ends[is_newer] = subtree(h, rest, !is_newer);
-		rest = *ends[is_newer];
-	}
-	*ends[0] = *ends[1] = NONE;
-	*link = idx;
+	return stamp_of(history, (uint32_t)post) > stamp_of(history, (uint32_t)other);
 }
 
-static APUS_NOINLINE void remove_post(struct apus_dp_history *h, uint32_t *link, uint32_t idx)
+static const struct apus_treap_ops tree = {subtree, is_newer_than, priority_of, .none = NONE};
+
+static APUS_NOINLINE void add_post(struct apus_dp_history *h, uint32_t *root, uint32_t idx)
 {
-	uint32_t rests[] = {*subtree(h, idx, false), *subtree(h, idx, true)};
+	apus_treap_insert(&tree, h, root, idx);
+}
 
-	while (*link != idx)
-		link = subtree(h, *link, stamp_of(h, idx) > stamp_of(h, *link));
-	while (rests[0] != NONE && rests[1] != NONE) {
-		const bool is_newer = is_above(rests[1], rests[0]);
-
-		*link = rests[is_newer];
-		link = subtree(h, *link, !is_newer);
-		rests[is_newer] = *link;
-	}
-	*link = rests[rests[0] == NONE];
+static APUS_NOINLINE void remove_post(struct apus_dp_history *h, uint32_t *root, uint32_t idx)
+{
+	apus_treap_remove(&tree, h, root, idx);
 }
 
 /* The first entry of a class that has arrived after `stamp`, or NONE. */
@@ -85,7 +72,7 @@ static uint32_t find_after(struct apus_dp_history *h, const struct apus_dp_state
 		const bool is_passed = stamp_of(h, post) <= stamp;
 
 		idx = is_passed ? post : idx;
-		post = *subtree(h, post, is_passed);
+		post = *(uint32_t *)subtree(h, post, is_passed);
 	}
 	while (stamp_of(h, idx) <= stamp)
 		idx = h->index.links[idx].next;

@@ -2,6 +2,8 @@
 /* QoS words for the commands and Python; see qos_words.h. */
 #include "toolkit/common/qos_words.h"
 
+#include "base/shared/text.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -57,37 +59,23 @@ int qos_words_add_partition(struct qos_words *words, const char *name)
 	return 0;
 }
 
-/* A text that grows; `full` once something did not fit. */
-struct text {
-	char *out;
-	size_t bytes, at;
-	bool full;
-};
-
-static void append(struct text *t, const char *before, const char *name, const char *value)
-{
-	int n = snprintf(t->out + t->at, t->bytes - t->at, "%s%s%s", t->at ? before : "", name,
-			 value);
-
-	if (n < 0 || (size_t)n >= t->bytes - t->at)
-		t->full = true;
-	else
-		t->at += (size_t)n;
-}
-
 static void append_word(const char *name, const char *value, void *user)
 {
-	append(user, ",", name, "=");
-	append(user, "", value, "");
+	struct apus_text *t = user;
+
+	apus_text_printf(t, "%s%s=%s", t->length ? "," : "", name, value);
 }
 
 int qos_to_words(const struct apus_qos *qos, bool is_writer, char *text_out, size_t text_bytes)
 {
-	struct text t = {text_out, text_bytes, 0, false};
+	struct apus_text t = apus_text_begin(text_out, text_bytes);
 
-	*text_out = '\0';
 	apus_qos_visit_words(qos, is_writer, append_word, &t);
 	for (uint32_t i = 0; i < qos->partition_count; i++)
-		append(&t, i ? ";" : ",", i ? "" : "partition=", qos->partitions[i]);
-	return t.full ? APUS_ELIMIT : 0;
+		apus_text_printf(&t, "%s%s",
+				 i          ? ";"
+				 : t.length ? ",partition="
+					    : "partition=",
+				 qos->partitions[i]);
+	return apus_text_is_cut(&t) ? APUS_ELIMIT : 0;
 }
