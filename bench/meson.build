@@ -226,7 +226,7 @@ test('bench_watch_lists', watch_lists, args: ['1'], suite: 'bench', timeout: 120
 # Instructions for one sample, counted by callgrind (scripts/bench --only instructions).
 if have_idl
   routes_programs += executable('instructions', 'instructions/instructions.c', 'instructions/typed.cc',
-    apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
+    'instructions/fixed_clock.c', apus_idl.process('instructions/types.idl'), link_with: e2e_lib, include_directories: root,
     cpp_args: get_option('optimization') == '2' ? '-O2' : [], # scripts/test compiles other C++ with -O0
     dependencies: apus_dep)
   cache_size = executable('cache_size', 'instructions/cache_size.c',

@@ -4,11 +4,16 @@
  * not depend on what else the machine does.
  *
  * Two participants with driven workers share one thread. scripts/bench runs this program under
- * callgrind, counts only measured(), and divides by the number that the program prints.
+ * callgrind, counts only measured(), and divides by the number that the program prints. The clock stands
+ * still inside measured(), so timers fire only between its rounds.
+ *
+ * A new workload needs a row in workloads[], and perhaps a function to play it. Then run
+ * scripts/test --renew-baseline.
  *
  * Usage: instructions [WORKLOAD]     Without a workload, it lists them.
  */
 #include "bench/common/common.h"
+#include "bench/instructions/fixed_clock.h"
 #include "bench/instructions/typed.h"
 #include "bench/peers/market.h"
 #include "types.h"
@@ -18,10 +23,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SAMPLES    10000
+#define ROUNDS 25
+/* Samples at one instant. A reader that found 512 would wait for its writer to get ahead (core/slip.h). */
+#define ROUND      400
 #define DOMAIN     178
 #define BURST      8
-#define PAUSE_US   5000
+#define STEP_NS    (NS_PER_MS / 2)
+#define REST_NS    (5 * NS_PER_MS) /* between two rounds */
 #define TOPICS_MAX 101
 #define LONG_NS    (1000 * NS_PER_SEC)
 
@@ -35,47 +43,21 @@ enum feature {
 	LIFESPAN = 1 << 6,
 	LEASE = 1 << 7,
 	UDP = 1 << 8,
-	TYPED = 1 << 9, /* typed_exchange(), to compare C++ with C */
-	CPP = 1 << 10,
-	EMPTY = 1 << 11, /* takes that find nothing, in place of samples */
-	FEED = 1 << 12,  /* bursts over all topics, which a poll sends and a loop takes as values */
-	WAITSET = 1 << 13,
+	CPP = 1 << 9,
+	PACKED = 1 << 10, /* a poll sends what has been written */
+	WAITSET = 1 << 11,
+	FEED = PACKED | DURABLE,
 	MARKET = FILTER | DEADLINE | STANDBY | EXCLUSIVE | DURABLE,
 };
 
-static const struct workload {
+struct workload {
 	const char *name;
+	void (*play)(const struct workload *w,
+		     uint32_t count); /* writes and takes so many samples */
 	const struct apus_type *type;
 	uint32_t features;
 	uint32_t depth; /* 0: KEEP_ALL without keys; else KEEP_LAST over MARKET_SYMBOLS instances */
 	uint32_t more_topics; /* idle, except in a feed */
-} workloads[] = {
-	{"market", &bench_Named_type, MARKET, 1},
-	{"market-udp", &bench_Named_type, MARKET | UDP, 1},
-	{"feed", &bench_Named_type, FEED | DURABLE, 1, 15},
-	{"feed-waitset", &bench_Named_type, FEED | DURABLE | WAITSET, 1, 15},
-	{"feed-udp", &bench_Named_type, FEED | DURABLE | UDP, 1, 15},
-	{"plain", &bench_Plain_type},
-	{"plain-udp", &bench_Plain_type, UDP},
-	{"best-effort", &bench_Plain_type, BEST_EFFORT},
-	{"filter", &bench_Plain_type, FILTER},
-	{"deadline", &bench_Plain_type, DEADLINE},
-	{"lifespan", &bench_Plain_type, LIFESPAN},
-	{"lease", &bench_Plain_type, LEASE},
-	{"two-writers", &bench_Plain_type, STANDBY},
-	{"idle-topics", &bench_Plain_type, 0, 0, 100},
-	{"empty-take", &bench_Keyed_type, EMPTY, 1},
-	{"string-member", &bench_Framed_type},
-	{"integer-key", &bench_Keyed_type, 0, 1},
-	{"string-key", &bench_Named_type, 0, 1},
-	{"two-keys-appendable", &bench_Order_type, 0, 1},
-	{"depth-8", &bench_Keyed_type, DURABLE, 8},
-	{"typed-market-c", &bench_Named_type, TYPED | MARKET, 1},
-	{"typed-market-c++", &bench_Named_type, TYPED | MARKET | CPP, 1},
-	{"typed-plain-c", &bench_Plain_type, TYPED},
-	{"typed-plain-c++", &bench_Plain_type, TYPED | CPP},
-	{"typed-string-c", &bench_Framed_type, TYPED},
-	{"typed-string-c++", &bench_Framed_type, TYPED | CPP},
 };
 
 union any_value {
@@ -91,6 +73,7 @@ static struct apus_writer *writer, *writers[TOPICS_MAX];
 static struct apus_reader *reader, *readers[TOPICS_MAX];
 static struct apus_condition *conditions[TOPICS_MAX];
 static struct apus_waitset *waitset;
+static bool is_counting;
 
 static void must(int rc)
 {
@@ -134,19 +117,35 @@ static void open_topic(const struct workload *w, const char *topic)
 	must(apus_reader_new(receiver, &ro, &reader));
 }
 
+/* Moves the clock, and lets the timers do their work. */
+static void pass_time(int64_t ns)
+{
+	for (; ns > 0; ns -= STEP_NS) {
+		fixed_clock_advance(STEP_NS);
+		apus_worker_poll(sender, 0);
+		apus_worker_poll(receiver, 0);
+		usleep(STEP_NS / 1000); /* for the control threads */
+	}
+}
+
 /* Polls until the last topic has been matched for a while, so that discovery is over. */
 static void await_quiet(uint32_t writer_count)
 {
-	int64_t end = now_ns() + 60 * NS_PER_SEC;
-
 	for (int quiet = 0; quiet < 300; quiet++) {
-		apus_worker_poll(sender, 0);
-		apus_worker_poll(receiver, 0);
+		pass_time(NS_PER_MS);
 		if (!apus_writer_matched(writer) || apus_reader_matched(reader) < writer_count)
 			quiet = 0;
-		must(now_ns() < end ? 0 : APUS_ETIMEDOUT);
-		usleep(1000);
 	}
+}
+
+/* A busy kernel can hold a datagram back, and polls in that time would count. A match that is still being
+ * set up needs its timers. */
+static void await_sample(void)
+{
+	if (is_counting)
+		usleep(1000);
+	else
+		pass_time(STEP_NS);
 }
 
 /* Reads a member, as an application does: in place where the layout allows that. */
@@ -181,9 +180,10 @@ static uint32_t take_feed(uint32_t topics)
 	return (uint32_t)taken;
 }
 
-/* Over UDP, timers ask for reports. A pause lets them fire after each burst, however fast the machine is. */
-static void play_feed(uint32_t topics, uint32_t count, bool is_udp)
+/* Bursts over all topics, which a poll sends and a loop takes as values. */
+static void play_feed(const struct workload *w, uint32_t count)
 {
+	const uint32_t topics = w->more_topics + 1;
 	static struct market_quote quote;
 	struct bench_Named value = {0};
 
@@ -195,32 +195,40 @@ static void play_feed(uint32_t topics, uint32_t count, bool is_udp)
 			memcpy(value.symbol, quote.symbol, sizeof(quote.symbol));
 			must(apus_write(writers[(symbol * 2654435761u >> 16) % topics], &value));
 		}
-		do {
+		for (;; await_sample()) {
 			apus_worker_poll(sender, 0);
 			taken += take_feed(topics);
-		} while (taken < sent);
-		if (is_udp)
-			usleep(PAUSE_US);
+			if (taken == sent)
+				break;
+		}
 	}
 }
 
-static void exchange(const struct workload *w, uint32_t count)
+/* To compare C++ with C. */
+static void play_typed(const struct workload *w, uint32_t count)
+{
+	const struct typed_loop loop = {sender, receiver, writer,
+					reader, w->type,  w->features & CPP};
+
+	must(typed_exchange(&loop, count));
+}
+
+static void take_nothing(const struct workload *, uint32_t count)
+{
+	union any_value value;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (apus_take_many(reader, &value, NULL, 1) != 0)
+			die("a take has found a sample that nobody wrote");
+}
+
+/* Takes each sample as a loan before it writes the next. */
+static void play_singly(const struct workload *w, uint32_t count)
 {
 	static struct market_quote quote;
 	static union any_value value = {.head = {.size = 100, .bid = 99.5, .ask = 100.5}};
 	struct apus_sample sample;
 
-	if (w->features & FEED) {
-		play_feed(w->more_topics + 1, count, w->features & UDP);
-		return;
-	}
-	if (w->features & TYPED) {
-		const struct typed_loop loop = {sender, receiver, writer,
-						reader, w->type,  w->features & CPP};
-
-		must(typed_exchange(&loop, count));
-		return;
-	}
 	if (w->type == &bench_Framed_type)
 		value.framed.frame = (char *)"odom";
 	for (uint32_t i = 0; i < count; i++) {
@@ -234,36 +242,64 @@ static void exchange(const struct workload *w, uint32_t count)
 			apus_worker_poll(sender, 0);
 		if (i % POLL_EVERY == 0 || w->features & UDP)
 			apus_worker_poll(receiver, 0);
-		while (apus_take(reader, &sample, 1, NULL) != 1)
+		while (apus_take(reader, &sample, 1, NULL) != 1) {
+			await_sample();
 			apus_worker_poll(receiver, 0);
+		}
 		if (read_id(&sample) != value.head.id)
 			die("a sample differs from what was written");
 		apus_return(reader, &sample, 1);
 	}
 }
 
+static const struct workload workloads[] = {
+	{"market", play_singly, &bench_Named_type, MARKET, 1},
+	{"market-udp", play_singly, &bench_Named_type, MARKET | UDP, 1},
+	{"feed", play_feed, &bench_Named_type, FEED, 1, 15},
+	{"feed-waitset", play_feed, &bench_Named_type, FEED | WAITSET, 1, 15},
+	{"feed-udp", play_feed, &bench_Named_type, FEED | UDP, 1, 15},
+	{"plain", play_singly, &bench_Plain_type},
+	{"plain-udp", play_singly, &bench_Plain_type, UDP},
+	{"best-effort", play_singly, &bench_Plain_type, BEST_EFFORT},
+	{"filter", play_singly, &bench_Plain_type, FILTER},
+	{"deadline", play_singly, &bench_Plain_type, DEADLINE},
+	{"lifespan", play_singly, &bench_Plain_type, LIFESPAN},
+	{"lease", play_singly, &bench_Plain_type, LEASE},
+	{"two-writers", play_singly, &bench_Plain_type, STANDBY},
+	{"idle-topics", play_singly, &bench_Plain_type, 0, 0, 100},
+	{"empty-take", take_nothing, &bench_Keyed_type, 0, 1},
+	{"string-member", play_singly, &bench_Framed_type},
+	{"integer-key", play_singly, &bench_Keyed_type, 0, 1},
+	{"string-key", play_singly, &bench_Named_type, 0, 1},
+	{"two-keys-appendable", play_singly, &bench_Order_type, 0, 1},
+	{"depth-8", play_singly, &bench_Keyed_type, DURABLE, 8},
+	{"typed-market-c", play_typed, &bench_Named_type, MARKET, 1},
+	{"typed-market-c++", play_typed, &bench_Named_type, MARKET | CPP, 1},
+	{"typed-plain-c", play_typed, &bench_Plain_type},
+	{"typed-plain-c++", play_typed, &bench_Plain_type, CPP},
+	{"typed-string-c", play_typed, &bench_Framed_type},
+	{"typed-string-c++", play_typed, &bench_Framed_type, CPP},
+};
+
 /* callgrind finds this function by its name, so the compiler must keep it as it is. */
 static void measured(const struct workload *w)
 {
-	union any_value value;
-
-	if (!(w->features & EMPTY))
-		exchange(w, SAMPLES);
-	for (int i = 0; w->features & EMPTY && i < SAMPLES; i++)
-		if (apus_take_many(reader, &value, NULL, 1) != 0)
-			die("a take has found a sample that nobody wrote");
+	w->play(w, ROUND);
 }
 
 static void run(const struct workload *w)
 {
 	const char *const settings[] = {w->features & UDP ? "shm=off" : "shm=on",
-					w->features & FEED ? "send.thread=worker" : NULL, NULL};
+					w->features & PACKED ? "send.thread=worker" : NULL, NULL};
 	void (*volatile call)(const struct workload *) = measured;
 	char topic[32];
 
 	alarm(300);
+	fixed_clock_start();
 	sender = open_participant(DOMAIN, "socket", settings);
 	receiver = open_participant(DOMAIN, "socket", settings);
+	fixed_clock_add(sender);
+	fixed_clock_add(receiver);
 	if (w->features & WAITSET)
 		must(apus_waitset_create(&waitset));
 	for (uint32_t i = 0; i <= w->more_topics; i++) {
@@ -277,9 +313,18 @@ static void run(const struct workload *w)
 		must(apus_waitset_attach(waitset, conditions[i]));
 	}
 	await_quiet(w->features & STANDBY ? 2 : 1);
-	exchange(w, (w->depth + 1) * MARKET_SYMBOLS); /* fills the histories */
-	call(w);
-	printf("%d\n", SAMPLES);
+	/* Fills the histories. The empty take finds a reader that has had samples. */
+	for (uint32_t sent = 0; sent < (w->depth + 1) * MARKET_SYMBOLS; sent += ROUND) {
+		(w->play == take_nothing ? play_singly : w->play)(w, ROUND);
+		pass_time(REST_NS);
+	}
+	is_counting = true;
+	for (int i = 0; i < ROUNDS; i++) {
+		call(w);
+		pass_time(REST_NS);
+	}
+	printf("%d\n", ROUNDS * ROUND);
+	fixed_clock_end();
 	apus_participant_destroy(receiver);
 	apus_participant_destroy(sender);
 }

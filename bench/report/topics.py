@@ -144,9 +144,10 @@ def workloads(program: str) -> list[str]:
     return subprocess.check_output([program], text=True).split() + list(SECURED) * has_security
 
 
-def count_instructions(program: str, workload: str) -> Optional[int]:
+def count_instructions(program: str, workload: str, tools: Optional[Path] = None) -> Optional[int]:
+    """`tools` is the build that has the apus command, if that of the program lacks it."""
     with tempfile.TemporaryDirectory() as folder:
-        build, kinds = Path(program).parents[1], SECURED.get(workload)
+        build, kinds = tools or Path(program).parents[1], SECURED.get(workload)
         secured = enclaves.create(build, Path(folder, "keys"), kinds) if kinds else {}
         done = subprocess.run([ALONE, "valgrind", "--tool=callgrind", "--toggle-collect=measured*",
                                f"--callgrind-out-file={folder}/profile", program, "market-udp" if kinds else workload],
