@@ -14,7 +14,7 @@ foreach(package ament_cmake apus rcutils rmw rmw_dds_common rosidl_runtime_c
 endforeach()
 
 add_library(rmw_apus SHARED
-  core/context.cc core/decode.cc core/encode.cc core/endpoint.cc core/filter.cc core/graph.cc
+  core/context.cc core/decode.cc core/encode.cc core/endpoint.cc core/graph.cc
   core/layout.cc core/service.cc core/topic.cc core/types.cc core/wait.cc
   src/event.cc src/graph.cc src/init.cc src/message.cc src/publisher.cc src/qos.cc src/service.cc
   src/subscription.cc src/wait.cc)

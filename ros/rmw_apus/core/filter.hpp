@@ -3,7 +3,8 @@
 #ifndef RMW_APUS_CORE_FILTER_HPP
 #define RMW_APUS_CORE_FILTER_HPP
 
-#include "core/layout.hpp"
+#include <string>
+#include <vector>
 
 namespace rmw_apus
 {
@@ -12,10 +13,15 @@ struct Filter {
 	std::string expression; /* empty: no filter */
 	std::vector<std::string> parameters;
 
-	std::vector<const char *> parameter_pointers() const;
-	/** The expression for Apus. Publishers of Apus up to 0.7 find a float32 of 0.1 unequal to `0.1`. So
-	 *  each number that meets a float32 field is replaced by the nearest float32. */
-	std::string adapted(const Layout &layout) const;
+	std::vector<const char *> parameter_pointers() const
+	{
+		std::vector<const char *> pointers;
+
+		pointers.reserve(parameters.size());
+		for (const std::string &parameter : parameters)
+			pointers.push_back(parameter.c_str());
+		return pointers;
+	}
 };
 
 } // namespace rmw_apus

@@ -80,7 +80,7 @@ Subscription::Subscription(std::shared_ptr<Node> node, Layout layout, const char
 			   const apus_qos &qos, unsigned flags, Filter filter)
     : Endpoint(std::move(node)), layout_(std::move(layout)), filter_(std::move(filter))
 {
-	const std::string expression = filter_.adapted(layout_);
+	const std::string &expression = filter_.expression;
 	const std::vector<const char *> parameters = filter_.parameter_pointers();
 	auto options = node_->options_for<apus_reader_options>(name, layout_, qos);
 	apus_ros_node *handle = node_->handle.get();
@@ -109,7 +109,7 @@ void Subscription::set_filter(Filter filter)
 {
 	if (filter.expression.empty())
 		filter.parameters.clear();
-	const std::string expression = filter.adapted(layout_);
+	const std::string &expression = filter.expression;
 	const std::lock_guard hold(filter_lock_);
 	apus_filter_error error{};
 	const int64_t result =

@@ -22,7 +22,7 @@ rosidl_messages = custom_target('rosidl-messages', output: ['messages.c', 'messa
   depend_files: ['msg/Cloud.msg', 'msg/Grid.msg', 'msg/Letter.idl', 'msg/Point.msg'],
   command: [find_program('generate'), rosidl_interfaces, '@OUTDIR@'])
 rmw_core = []
-foreach name : ['context', 'decode', 'encode', 'endpoint', 'filter', 'graph', 'layout', 'service', 'topic',
+foreach name : ['context', 'decode', 'encode', 'endpoint', 'graph', 'layout', 'service', 'topic',
     'types', 'wait']
   rmw_core += '../../../ros/rmw_apus/core' / name + '.cc'
 endforeach

@@ -182,17 +182,6 @@ static void bounds_hold(void **)
 	assert_false(decode(layout<BoundedSequences>(), payload.data(), payload.size(), &three));
 }
 
-static void only_numbers_that_meet_a_float32_are_rounded(void **)
-{
-	const Filter filter{
-		"0.1 < points[0].x OR 0.1<range OR points[1].y IN (%0, 2, %1) OR frame = 'x 0.1",
-		{"-0.1", "1.0) OR (1"}};
-
-	assert_string_equal(filter.adapted(layout<Cloud>()).c_str(),
-			    "1.0000000149011612e-01 < points[0].x OR 0.1<range OR "
-			    "points[1].y IN (-1.0000000149011612e-01, 2, %1) OR frame = 'x 0.1");
-}
-
 int run_codec_tests()
 {
 	const CMUnitTest tests[] = {
@@ -200,7 +189,6 @@ int run_codec_tests()
 		cmocka_unit_test(big_endian_is_read),
 		cmocka_unit_test(a_container_need_not_be_a_vector),
 		cmocka_unit_test(bounds_hold),
-		cmocka_unit_test(only_numbers_that_meet_a_float32_are_rounded),
 	};
 
 	return cmocka_run_group_tests(tests, nullptr, nullptr);
