@@ -126,6 +126,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--no-suite", action="append", default=[], help="leave out the tests of this suite")
     parser.add_argument("--match", default="", metavar="REGEX", help="only tests with such a name")
     parser.add_argument("--except", dest="left_out", default="^$", metavar="REGEX", help="no tests with such a name")
+    parser.add_argument("--log", metavar="NAME", help="of Meson's log files (default: the suite)")
     parser.add_argument("--compiled", action="store_true", help="only programs of the build, no scripts")
     parser.add_argument("--not-linking", metavar="SYMBOL", help="no programs that define or need this symbol")
     parser.add_argument("--targets", action="store_true", help="print the Ninja targets that the tests need, and stop")
@@ -147,7 +148,7 @@ def main() -> int:
     names = sorted({test["name"] for test in tests})
     results = []
     for repetition in range(options.repeat):
-        results += run(options, names, options.jobs, f"{options.suite}{repetition or ''}")
+        results += run(options, names, options.jobs, f"{options.log or options.suite}{repetition or ''}")
     failures = [result for result in results if result.has_failed]
     for failure in failures:
         print(f"FAIL {failure.name}\n{excerpt(failure.output)}", flush=True)

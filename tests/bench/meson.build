@@ -7,5 +7,5 @@ endforeach
 # The page of scripts/bench.
 if routes_programs.length() > 0
   test('bench_page', find_program('page.py'), args: [files('../../scripts/bench'), meson.project_build_root()],
-    depends: routes_programs, suite: 'bench', timeout: 240, is_parallel: false)
+    depends: routes_programs, suite: ['bench', 'release'], timeout: 240, is_parallel: false)
 endif

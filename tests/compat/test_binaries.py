@@ -14,11 +14,11 @@ import sys
 from pathlib import Path
 
 import isolation
-from interface import RELEASE, VERSION, run
+from interface import RELEASE, run
 
 isolation.enter_or_skip()
 library, include, today = (Path(word).resolve() for word in sys.argv[1:])
-built = subprocess.run([RELEASE.parents[2] / "scripts/lib/release", VERSION], stdout=subprocess.PIPE, text=True)
+built = subprocess.run([RELEASE.parents[2] / "scripts/lib/release"], stdout=subprocess.PIPE, text=True)
 if built.returncode:
     sys.exit(built.returncode)
 build = Path(built.stdout.strip())

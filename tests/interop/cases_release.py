@@ -40,8 +40,7 @@ def typed(name):
 
 def build_release():
     """Returns its build directory. The first case that asks builds it, in half a minute."""
-    done = subprocess.run([os.path.join(Paths.source, "scripts", "lib", "release"), RELEASE], capture_output=True,
-                          text=True)
+    done = subprocess.run([os.path.join(Paths.source, "scripts", "lib", "release")], capture_output=True, text=True)
     if done.returncode == 77:
         raise Skip(done.stderr.strip())
     expect(done.returncode == 0, f"release {RELEASE} does not build: {done.stderr[-1000:]}")

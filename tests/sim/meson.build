@@ -52,7 +52,7 @@ sim_is_slow = get_option('b_sanitize') != 'none'
 test('sim-itself', find_program('test_sim.py'), args: sim, suite: 'unit', timeout: 300)
 test('sim-shm', sim_shm, args: ['--seed', '1-20'], suite: ['stress', 'crash'], timeout: 600)
 if not sim_is_slow
-  test('sim-shm-more', sim_shm, args: ['--seed', '21-100'], suite: ['stress', 'extended'], timeout: 600)
+  test('sim-shm-more', sim_shm, args: ['--seed', '21-100'], suite: ['stress', 'extended', 'release'], timeout: 600)
 endif
 # A sanitizer makes a run ten times slower and changes no figure, so its runs check only safety.
 sim_files = {'scenes': 'scenes.txt', 'sender': 'sender.txt', 'reader': 'reader.txt', 'paths': 'paths.txt',

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A store of release 0.8 beside one of this release, and its file. See rig.py for the usage."""
+"""A store of the last release beside one of today, and its file. See rig.py for the usage."""
 
 import functools
 import shutil
@@ -18,9 +18,9 @@ BUILDING = threading.Lock()
 
 @functools.cache
 def build_old():
-    built = subprocess.run([HERE / "../../scripts/lib/release", "0.8"], stdout=subprocess.PIPE, text=True)
+    built = subprocess.run([HERE / "../../scripts/lib/release"], stdout=subprocess.PIPE, text=True)
     if built.returncode == 77:
-        raise Skip("this clone lacks release 0.8")
+        raise Skip("this clone lacks the last release")
     built.check_returncode()
     return built.stdout.strip() + "/tools/apus"
 

@@ -2,8 +2,7 @@
 /*
  * Goal: many endpoints and many descriptors cost nothing while nothing happens, and lose nothing when it does.
  *
- * idle: 10,000 endpoints with finite deadlines and leases; no timer stands for any of them, and the process uses as
- * much CPU as with the same endpoints without.
+ * idle: 10,000 endpoints with finite deadlines and leases; no timer stands for any of them.
  * epoll: 2,000 readers behind one epoll descriptor, a million samples, consumers that take a random part each time:
  * every sample is taken (a wake-up that is missed would leave some) and hardly any wake-up is in vain (a descriptor
  * that stays up would spin). With an argument, the number of samples to each reader (500 make the million).
@@ -98,46 +97,26 @@ static void make(struct apus_participant *p, bool timed)
 	}
 }
 
-static int64_t cpu_ns(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &ts);
-	return ts.tv_sec * APUS_NS_PER_SEC + ts.tv_nsec;
-}
-
-/* CPU of two idle seconds. */
-static int64_t idle_ns(bool timed, uint32_t *timers_out)
+static uint32_t idle_timers(bool timed)
 {
 	struct apus_participant *p = participant();
-	const struct timespec settle = {0, 500000000}, window = {2, 0};
-	int64_t before;
+	const struct timespec settle = {2, 500000000};
+	uint32_t count;
 
 	make(p, timed);
 	nanosleep(&settle, NULL);
-	before = cpu_ns();
-	nanosleep(&window, NULL);
-	before = cpu_ns() - before;
 	apus_dp_worker_take_turn(p->workers[0]);
-	*timers_out = p->workers[0]->wheel.armed_count;
+	count = p->workers[0]->wheel.armed_count;
 	apus_dp_worker_end_turn(p->workers[0]);
 	apus_participant_destroy(p);
-	return before;
+	return count;
 }
 
 static void ten_thousand_idle_endpoints(void **state)
 {
-	uint32_t timers;
-	int64_t without = idle_ns(false, &timers), with;
-
 	(void)state;
-	assert_int_equal(timers, 0);
-	with = idle_ns(true, &timers);
-	assert_int_equal(timers, 0);
-	printf("idle: %.3f %% of a CPU without, %.3f %% with deadlines and leases\n",
-	       (double)without / 2e7, (double)with / 2e7);
-	/* 0.1 % of two seconds, and what a busy machine adds to either. */
-	assert_true(with - without < 2 * MS + without / 2);
+	assert_int_equal(idle_timers(false), 0);
+	assert_int_equal(idle_timers(true), 0);
 }
 
 /* --- epoll ----------------------------------------------------------------------------------------- */

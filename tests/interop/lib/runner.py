@@ -28,6 +28,17 @@ NEEDS_ROOT = re.compile(r"dpdk|xdp|af_packet|second-port|daemon|worker|^(card|de
 REPEATED = re.compile(r"^(?!(reliable|best-effort|late-joiner|two-hosts|ends)/).*fastdds|"
                       r"^(batches|crowd|feeds|ipv6|large|links|qos|worker|writer)/.*cyclone|"
                       r"^deployment/.*af_packet|^large/(20-mb|steps)|^priority/.*ipv6")
+# These repetitions are slow, and need --long. CI runs the same scenarios with another vendor or device.
+SLOW = re.compile(r"""
+    ^large/(20-mb|(4-mb|steps-mtu).*(cyclone|fastdds))
+  | ^dpdk/(.*fastdds|(loss-10|unicast|4-mb|4-mb-loss-10|ipv6)/af_packet/cyclone|loss-10/af_xdp)
+  | ^(feeds|deployment)/.*af_packet | ^feeds/.*io_uring | ^priority/.*ipv6
+  | ^security/((cyclone|fastdds)/(sign|encrypt-origin|payloads|authentication|rsa)|two-networks-(?!socket))
+  | ^(qos/(liveliness|deadline|lifespan|deadline-change)|links|trouble|mismatch|ecn)/.*fastdds
+  | ^(ipv6|worker|best-effort-reader|volatile-late-joiner)/.*fastdds | ^filter/99.9
+  | ^(loss-30|writer/(matrix|50-mb|faults))/?.*(cyclone|fastdds)
+  | ^nictest/(flap/(?!down)|split/(?!io_uring)) | ^store/repair/.*right-clock | ^release/live/.*/load$
+""", re.VERBOSE)
 
 
 class Skip(Exception):
@@ -37,7 +48,8 @@ class Skip(Exception):
 def case(name, long=False, alone=False, extended=False):
     """Registers the decorated function as a case of that name. An extended case needs --all or --long."""
     def register(function):
-        _cases.append((name, function, long, alone, extended or bool(REPEATED.search(name))))
+        is_long, is_extended = long or bool(SLOW.search(name)), extended or bool(REPEATED.search(name))
+        _cases.append((name, function, is_long, alone, is_extended))
         return function
     return register
 
@@ -78,7 +90,7 @@ def _arguments(description):
     parser.add_argument("--jobs", type=int, default=1, metavar="N",
                         help="cases at a time (default: 1)")
     parser.add_argument("--all", action="store_true", help="also the extended cases")
-    parser.add_argument("--long", action="store_true", help="also the cases that take minutes")
+    parser.add_argument("--long", action="store_true", help="also the slow cases")
     parser.add_argument("--shm", action="store_true",
                         help="Apus publishers and subscribers share memory with those of their host")
     parser.add_argument("--repeat", type=int, default=1, metavar="N", help="each case so often (default: 1)")
