@@ -105,9 +105,8 @@ static void expect(struct fixture *f, const struct image *wanted)
 	apus_return(f->r, &sample, 1);
 }
 
-static void test_sizes_and_instances_follow_use(void **state)
+static void test_sizes_and_instances_follow_use(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct image image = {.frame = "left", .pixels.data = pixels};
 		struct fixture f;
@@ -124,7 +123,7 @@ static void test_sizes_and_instances_follow_use(void **state)
 	}
 }
 
-static void test_the_budget_refuses_and_changes_nothing(void **state)
+static void test_the_budget_refuses_and_changes_nothing(void **)
 {
 	struct apus_writer_options o = {sizeof(o), "Kept"};
 	struct image image = {.frame = "", .pixels = {.length = MIB, .data = pixels}};
@@ -133,7 +132,6 @@ static void test_the_budget_refuses_and_changes_nothing(void **state)
 	struct fixture f;
 	int rc;
 
-	(void)state;
 	begin(&f, ROUTE_SAME, APUS_FINAL, (const char *[]){"memory.budget_mib", "32", NULL});
 	apus_qos_writer_default(&qos);
 	qos.durability = APUS_TRANSIENT_LOCAL;
@@ -165,9 +163,8 @@ static void loan(struct fixture *f, struct image *image, uint32_t pixel_count)
 	memcpy(image->depths.data, pixels, 1200);
 }
 
-static void test_a_loaned_sample_may_change(void **state)
+static void test_a_loaned_sample_may_change(void **)
 {
-	(void)state;
 	for (int run = 0; run < ROUTES * 3; run++) {
 		const int kinds[] = {APUS_FINAL, APUS_APPENDABLE, APUS_MUTABLE};
 		struct fixture f;
@@ -190,9 +187,8 @@ static void test_a_loaned_sample_may_change(void **state)
 }
 
 /* A longer name moves the elements, so that the write would copy them. */
-static void test_a_loaned_sequence_may_not_grow(void **state)
+static void test_a_loaned_sequence_may_not_grow(void **)
 {
-	(void)state;
 	for (int run = 0; run < 3; run++) {
 		const int kinds[] = {APUS_FINAL, APUS_APPENDABLE, APUS_MUTABLE};
 		struct fixture f;
@@ -221,12 +217,11 @@ static void test_a_loaned_sequence_may_not_grow(void **state)
 	}
 }
 
-static void test_each_loan_has_its_own_lengths(void **state)
+static void test_each_loan_has_its_own_lengths(void **)
 {
 	struct image images[LOANS];
 	struct fixture f;
 
-	(void)state;
 	begin_with_loans(&f, ROUTE_SAME, APUS_FINAL, NULL, LOANS);
 	for (uint32_t i = 0; i < LOANS; i++)
 		loan(&f, &images[i], 100 + i);
@@ -243,13 +238,12 @@ static void test_each_loan_has_its_own_lengths(void **state)
 	route_close(&f.p);
 }
 
-static void test_a_reader_sees_the_writers_memory(void **state)
+static void test_a_reader_sees_the_writers_memory(void **)
 {
 	struct apus_sample sample;
 	struct image image, seen;
 	struct fixture f;
 
-	(void)state;
 	begin(&f, ROUTE_SHM, APUS_APPENDABLE, (const char *[]){"shm.lend", "all", NULL});
 	for (int run = 0; run < 2; run++) {
 		const uint32_t bytes = run ? sizeof(pixels) : 1024;
@@ -273,13 +267,12 @@ static void test_a_reader_sees_the_writers_memory(void **state)
 	route_close(&f.p);
 }
 
-static void test_wrong_loans_are_refused(void **state)
+static void test_wrong_loans_are_refused(void **)
 {
 	struct image image = {.pixels.length = 10}, other = image;
 	struct apus_sequence *list[] = {&image.pixels, &image.pixels};
 	struct fixture f;
 
-	(void)state;
 	begin(&f, ROUTE_SAME, APUS_FINAL, NULL);
 	assert_int_equal(apus_write_loaned(f.w, &image), APUS_EINVAL);
 	assert_int_equal(apus_loan_sequences(f.w, &image, list, 2), APUS_EINVAL);

@@ -30,12 +30,11 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *ts)
 	return rc;
 }
 
-static void conversions_do_not_include_the_interruption(void **state)
+static void conversions_do_not_include_the_interruption(void **)
 {
 	const struct apus_sample_info info = {.reception_time_ns = apus_mono_now().ns};
 	const int64_t expected_ns = apus_reception_wall_time(&info);
 
-	(void)state;
 	for (int count = 1; count <= 3; count++) {
 		struct apus_quick_clock clock = {0};
 
@@ -84,9 +83,8 @@ static void expect_reception_after_write(enum route route, const char *const *se
 	route_close(&pair);
 }
 
-static void no_sample_is_received_before_it_is_written(void **state)
+static void no_sample_is_received_before_it_is_written(void **)
 {
-	(void)state;
 	expect_reception_after_write(ROUTE_SHM, NULL);
 	expect_reception_after_write(ROUTE_UDP, NULL);
 	expect_reception_after_write(ROUTE_SAME, (const char *[]){"send.thread", "worker",

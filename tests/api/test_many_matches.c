@@ -123,16 +123,14 @@ static void replace_writers(enum route route, const char *filter)
 	route_close(&pair);
 }
 
-static void a_writer_costs_one_match(void **state)
+static void a_writer_costs_one_match(void **)
 {
-	(void)state;
 	for (int route = 0; route < ROUTES; route++)
 		replace_writers(route, NULL);
 }
 
-static void so_does_one_of_a_filtered_reader(void **state)
+static void so_does_one_of_a_filtered_reader(void **)
 {
-	(void)state;
 	replace_writers(ROUTE_SAME, "id = 1");
 	replace_writers(ROUTE_SHM, "id = 1");
 }
@@ -151,13 +149,12 @@ static uint32_t routes_to(const struct apus_guid *to)
 	return count;
 }
 
-static void a_reader_costs_one_route(void **state)
+static void a_reader_costs_one_route(void **)
 {
 	const int64_t end = route_now() + 60 * SEC;
 	struct apus_reader *readers[MANY];
 	struct apus_guid guids[MANY];
 
-	(void)state;
 	route_open(&pair, ROUTE_SHM, 10, NULL);
 	writers[0] = new_writer();
 	for (uint32_t i = 0; i < MANY; i++) {
@@ -191,14 +188,13 @@ static int64_t assertion_period_ns(void)
 }
 
 /* A deletion visits no other writer, so the period follows later. */
-static void liveliness_follows_the_shortest_lease_that_is_left(void **state)
+static void liveliness_follows_the_shortest_lease_that_is_left(void **)
 {
 	const int64_t periods_ns[] = {SEC / 10, SEC / 100}, end = route_now() + 60 * SEC;
 	struct apus_qos qos;
 	const struct apus_writer_options o = {
 		.size = sizeof(o), .topic = TOPIC, .type = &tick_types[0], .qos = &qos};
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, 10, NULL);
 	apus_qos_writer_default(&qos);
 	for (int i = 0; i < 2; i++) {
@@ -217,14 +213,13 @@ static void liveliness_follows_the_shortest_lease_that_is_left(void **state)
 }
 
 /* A publisher's list must survive the loss of its first, last and middle writers. */
-static void a_publisher_holds_and_releases_the_writers_that_are_left(void **state)
+static void a_publisher_holds_and_releases_the_writers_that_are_left(void **)
 {
 	struct apus_writer_options o = {.size = sizeof(o), .topic = TOPIC, .type = &tick_types[0]};
 	const struct apus_reader_options ro = {
 		.size = sizeof(ro), .topic = TOPIC, .type = &tick_types[0]};
 	struct tick tick;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, 10, NULL);
 	assert_int_equal(apus_publisher_create(pair.w, NULL, &o.publisher), 0);
 	assert_int_equal(apus_reader_new(pair.r, &ro, &reader), 0);

@@ -43,9 +43,8 @@ static void send_tick(struct apus_writer *w, uint32_t id, uint32_t number)
 	route_settle(&pair);
 }
 
-static void a_stale_copy_ends_no_later_loan(void **state)
+static void a_stale_copy_ends_no_later_loan(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_sample sample, copy;
 		struct apus_reader *r;
@@ -66,9 +65,8 @@ static void a_stale_copy_ends_no_later_loan(void **state)
 	}
 }
 
-static void a_standby_keeps_an_instance_alive(void **state)
+static void a_standby_keeps_an_instance_alive(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_writer *owner, *standby;
 		struct apus_sample_info info;
@@ -96,14 +94,13 @@ static void a_standby_keeps_an_instance_alive(void **state)
 	}
 }
 
-static void a_take_alone_finds_a_late_sample(void **state)
+static void a_take_alone_finds_a_late_sample(void **)
 {
 	const int64_t end = route_now() + 60 * SEC;
 	struct tick tick = {0};
 	struct apus_reader *r;
 	struct apus_writer *w;
 
-	(void)state;
 	open_route(ROUTE_SAME);
 	reader_qos.time_filter_ns = 200 * MSEC;
 	reader_qos.time_filter_late = true;
@@ -120,11 +117,10 @@ static void a_take_alone_finds_a_late_sample(void **state)
 }
 
 /* A loan stays valid while the tables behind it move. */
-static void tables_grow_under_a_loan(void **state)
+static void tables_grow_under_a_loan(void **)
 {
 	const uint32_t writers = 70, keys = 30;
 
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_sample first;
 		struct apus_reader *r;

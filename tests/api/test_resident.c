@@ -88,11 +88,10 @@ static long faults(void)
 	return usage.ru_minflt;
 }
 
-static void declared_limits_cause_no_faults(void **state)
+static void declared_limits_cause_no_faults(void **)
 {
 	const uint32_t keys = 10000;
 
-	(void)state;
 	for (int kind = 0; kind < 3; kind++) {
 		long before;
 
@@ -112,11 +111,10 @@ static void declared_limits_cause_no_faults(void **state)
 }
 
 /* The writer's limits follow use. Its thread's faults are its own, so only the reader's calls count. */
-static void a_declared_reader_has_no_faults_with_any_writer(void **state)
+static void a_declared_reader_has_no_faults_with_any_writer(void **)
 {
 	static uint32_t taken[256];
 
-	(void)state;
 	for (int kind = 0; kind < 4; kind++) {
 		const int64_t end = route_now() + 60 * SEC;
 		uint32_t count = 0;
@@ -160,12 +158,11 @@ static long resident_bytes(void)
 	return strtol(strchr(line, ' '), NULL, 10) * sysconf(_SC_PAGESIZE);
 }
 
-static void an_instance_takes_320_bytes_at_most(void **state)
+static void an_instance_takes_320_bytes_at_most(void **)
 {
 	const uint32_t keys = 250000;
 	long bytes[3];
 
-	(void)state;
 	assert_int_equal(prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0),
 			 0); /* they would round each table up */
 	open_pair(ROUTE_SAME, 64);

@@ -32,9 +32,8 @@ static int set_up(void **state)
 	return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	route_close(&pair);
 	return 0;
 }
@@ -77,11 +76,10 @@ static int count_in_state(uint8_t state)
 	return n;
 }
 
-static void a_take_during_a_failover_gets_the_standby(void **state)
+static void a_take_during_a_failover_gets_the_standby(void **)
 {
 	struct apus_writer *owner;
 
-	(void)state;
 	options.last_value = true;
 	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	owner = feed(2, KEYS);
@@ -101,11 +99,10 @@ static void a_take_during_a_failover_gets_the_standby(void **state)
 }
 
 /* The new writer gets the match slot of the one that has left. */
-static void a_departure_spares_what_a_new_writer_has_written(void **state)
+static void a_departure_spares_what_a_new_writer_has_written(void **)
 {
 	struct apus_writer *w;
 
-	(void)state;
 	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	w = feed(2, KEYS);
 	POLL_UNTIL(count("reader.received") == KEYS);
@@ -119,11 +116,10 @@ static void a_departure_spares_what_a_new_writer_has_written(void **state)
 }
 
 /* The instances of the small writer are the last, which a sweep of all instances would reach late. */
-static void a_small_writer_leaves_without_a_sweep(void **state)
+static void a_small_writer_leaves_without_a_sweep(void **)
 {
 	struct apus_writer *small;
 
-	(void)state;
 	options.last_value = true;
 	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	feed(1, KEYS);
@@ -139,11 +135,10 @@ static void a_small_writer_leaves_without_a_sweep(void **state)
 	assert_int_equal(count_in_state(APUS_STATE_NO_WRITERS), 2);
 }
 
-static void no_read_sees_an_instance_whose_purge_is_due(void **state)
+static void no_read_sees_an_instance_whose_purge_is_due(void **)
 {
 	struct apus_writer *w = feed(1, KEYS);
 
-	(void)state;
 	qos.autopurge_no_writers_ns = 1;
 	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	POLL_UNTIL(count("reader.received") == KEYS);
@@ -160,12 +155,11 @@ static void *narrow(void *pruned)
 	return NULL;
 }
 
-static void a_read_during_a_filter_change_gets_what_passes(void **state)
+static void a_read_during_a_filter_change_gets_what_passes(void **)
 {
 	pthread_t thread;
 	uint64_t pruned;
 
-	(void)state;
 	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	feed(1, KEYS);
 	POLL_UNTIL(count("reader.received") == KEYS);
@@ -178,12 +172,11 @@ static void a_read_during_a_filter_change_gets_what_passes(void **state)
 	assert_int_equal(pruned, 9000);
 }
 
-static void a_status_counts_all_missed_deadlines(void **state)
+static void a_status_counts_all_missed_deadlines(void **)
 {
 	struct apus_deadline_status before, after;
 	struct apus_writer *w;
 
-	(void)state;
 	qos.deadline_ns = 20 * MSEC;
 	assert_int_equal(apus_reader_new(pair.r, &options, &reader), 0);
 	w = feed(1, KEYS);
@@ -202,12 +195,11 @@ static void a_status_counts_all_missed_deadlines(void **state)
 }
 
 /* The history has been overwritten in random order, so it is sparse. */
-static void a_joiner_gets_each_last_value_in_slices(void **state)
+static void a_joiner_gets_each_last_value_in_slices(void **)
 {
 	static uint32_t last[KEYS];
 	struct apus_writer *w = feed(0, KEYS);
 
-	(void)state;
 	memset(last, 0, sizeof(last));
 	for (uint32_t n = 1; n < 3 * KEYS; n++) {
 		const uint32_t id = (uint32_t)random() % KEYS;
@@ -225,13 +217,12 @@ static void a_joiner_gets_each_last_value_in_slices(void **state)
 }
 
 /* The declared size keeps the filter out of a local writer's index. */
-static void a_replaced_sample_is_lost_only_if_it_passes(void **state)
+static void a_replaced_sample_is_lost_only_if_it_passes(void **)
 {
 	struct apus_lost_status lost;
 	struct apus_writer *w;
 	int taken = 0;
 
-	(void)state;
 	qos.max_sample_bytes = 64;
 	w = feed(0, 0);
 	qos.history = APUS_KEEP_ALL;

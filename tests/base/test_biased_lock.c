@@ -47,9 +47,8 @@ static bool earn(void)
 	return !apus_biased_lock_is_free(&lock);
 }
 
-static int reset(void **state)
+static int reset(void **)
 {
-	(void)state;
 	apus_biased_locks_enable();
 	lock = (struct apus_biased_lock){.revocations = &revocations};
 	revocations = (struct apus_counter){0};
@@ -81,9 +80,8 @@ static void run(void *(*function)(void *))
 	pthread_join(thread, NULL);
 }
 
-static void an_idle_owner_is_interrupted_once(void **state)
+static void an_idle_owner_is_interrupted_once(void **)
 {
-	(void)state;
 	need_bias();
 	apus_biased_lock_take(&lock);
 	assert_true(apus_lock_is_free(&lock.futex));
@@ -134,16 +132,14 @@ static void drive(int64_t patience_ns, bool pauses_inside)
 	assert_true(biased > 0);
 }
 
-static void no_update_is_lost(void **state)
+static void no_update_is_lost(void **)
 {
-	(void)state;
 	need_bias();
 	drive(0, true);
 }
 
-static void a_patient_thread_interrupts_no_busy_owner(void **state)
+static void a_patient_thread_interrupts_no_busy_owner(void **)
 {
-	(void)state;
 	need_bias();
 	drive(LONG_PATIENCE_NS, false);
 	assert_int_equal(apus_counter_get(&revocations), 0);
@@ -167,11 +163,10 @@ static void *add_without_approach(void *unused)
 	return unused;
 }
 
-static void a_thread_that_missed_the_grant_waits_beside_another(void **state)
+static void a_thread_that_missed_the_grant_waits_beside_another(void **)
 {
 	pthread_t first, second;
 
-	(void)state;
 	need_bias();
 	assert_int_equal(pthread_create(&first, NULL, add_patiently, NULL), 0);
 	while (atomic_load(&lock.bias)) /* seq_cst: pairs with B3 */
@@ -191,9 +186,8 @@ static void *earn_and_end(void *unused)
 	return unused;
 }
 
-static void an_owner_that_has_ended_needs_no_interrupt(void **state)
+static void an_owner_that_has_ended_needs_no_interrupt(void **)
 {
-	(void)state;
 	for (int i = 0; i < 1100; i++) { /* more threads than there are records */
 		run(earn_and_end);
 		if (!is_ready && i == 0)
@@ -205,11 +199,10 @@ static void an_owner_that_has_ended_needs_no_interrupt(void **state)
 	assert_int_equal(apus_counter_get(&revocations), 0);
 }
 
-static void one_thread_holds_two_locks(void **state)
+static void one_thread_holds_two_locks(void **)
 {
 	static struct apus_biased_lock other = {.revocations = &revocations};
 
-	(void)state;
 	need_bias();
 	for (int i = 0; i < 4 * APUS_BIAS_STREAK; i++) {
 		apus_biased_lock_take(&lock);
@@ -314,9 +307,8 @@ static int after_fork(void)
 	return earn() ? hand_over() : 4;
 }
 
-static void a_child_has_an_ordinary_lock(void **state)
+static void a_child_has_an_ordinary_lock(void **)
 {
-	(void)state;
 	need_bias();
 	in_child(after_fork);
 	assert_false(apus_biased_lock_is_free(&lock));
@@ -341,9 +333,8 @@ static int refused_later(void)
 	return rc ? rc : earn() ? 3 : 0;
 }
 
-static void a_refused_membarrier_leaves_an_ordinary_lock(void **state)
+static void a_refused_membarrier_leaves_an_ordinary_lock(void **)
 {
-	(void)state;
 	in_child(refused_from_the_start);
 	in_child(refused_later);
 }

@@ -41,11 +41,10 @@ static void *add(void *unused)
 	return unused;
 }
 
-static void no_update_is_lost(void **state)
+static void no_update_is_lost(void **)
 {
 	pthread_t threads[THREADS];
 
-	(void)state;
 	for (int i = 0; i < THREADS; i++)
 		assert_int_equal(pthread_create(&threads[i], NULL, add, NULL), 0);
 	for (int i = 0; i < THREADS; i++)
@@ -87,12 +86,11 @@ static void *wait_for_lock(void *unused)
 	return unused;
 }
 
-static void a_waiter_lends_its_priority(void **state)
+static void a_waiter_lends_its_priority(void **)
 {
 	pthread_t holder, middle, waiter;
 	int core = sched_getcpu();
 
-	(void)state;
 	if (apus_thread_start("waiter", core, 20, wait_for_lock, NULL, &waiter) != 0)
 		skip(); /* SCHED_FIFO is not permitted here */
 	assert_int_equal(apus_thread_start("holder", core, 0, hold, NULL, &holder), 0);
@@ -132,9 +130,8 @@ static int count_sleeps(int burst, int64_t pause_ns)
 	return sleeps;
 }
 
-static void only_two_floods_share_by_time(void **state)
+static void only_two_floods_share_by_time(void **)
 {
-	(void)state;
 	assert_in_range(count_sleeps(1, 0), 15, 40);
 	assert_int_equal(count_sleeps(1, 10000), 0);
 	assert_int_equal(count_sleeps(100, 100000), 0);
@@ -145,12 +142,11 @@ static void *take_for_a_moment(void *unused)
 	return apus_lock_take_within(&lock, 1000000) ? &lock : unused;
 }
 
-static void a_timed_take_gives_up(void **state)
+static void a_timed_take_gives_up(void **)
 {
 	pthread_t thread;
 	void *taken;
 
-	(void)state;
 	assert_true(apus_lock_take_within(&lock, 0));
 	assert_false(apus_lock_take_within(&lock, 1000000));
 	assert_int_equal(pthread_create(&thread, NULL, take_for_a_moment, NULL), 0);
@@ -168,11 +164,10 @@ static void *take_once(void *unused)
 }
 
 /* A thread that only napped could starve. */
-static void a_waiter_among_others_queues_in_the_end(void **state)
+static void a_waiter_among_others_queues_in_the_end(void **)
 {
 	pthread_t thread;
 
-	(void)state;
 	apus_lock_take(&lock);
 	/* Seq_cst, all three: they pair with the waiter's accesses. The count stands for other waiters. */
 	atomic_fetch_add(&lock.waiters, APUS_LOCK_CROWD);

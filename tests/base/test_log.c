@@ -28,10 +28,8 @@ static struct {
 	sem_t called, resume;
 } seen;
 
-static void record(void *user, enum apus_log_level level, const char *message)
+static void record(void *, enum apus_log_level, const char *message)
 {
-	(void)user;
-	(void)level;
 	if (strncmp(message, "suppressed ", 11) == 0)
 		seen.suppressed += strtoul(message + 11, NULL, 10);
 	else
@@ -44,9 +42,8 @@ static void record(void *user, enum apus_log_level level, const char *message)
 	seen.holds = false;
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	memset(&seen, 0, sizeof(seen));
 	sem_init(&seen.called, 0, 0);
 	sem_init(&seen.resume, 0, 0);
@@ -54,11 +51,10 @@ static int set_up(void **state)
 	       apus_set_log_rate(10, 3600 * APUS_NS_PER_SEC);
 }
 
-static void test_formats_as_printf_does(void **state)
+static void test_formats_as_printf_does(void **)
 {
 	char name[] = "Quotes", expected[200], *huge = calloc(1, 5000);
 
-	(void)state;
 #define EXAMPLE                                                                                 \
 	"%s %d %u %lld %zu %04x %c %.2f %.3s %.*s 100%%", name, -1, 4000000000U, -5000000000LL, \
 		(size_t)7, 0xabU, 'z', 1.5, "abcdef", 2, "xyz"
@@ -79,11 +75,10 @@ static void test_formats_as_printf_does(void **state)
 	free(huge);
 }
 
-static void test_levels_and_once(void **state)
+static void test_levels_and_once(void **)
 {
 	bool warned = false;
 
-	(void)state;
 	apus_log(APUS_LOG_INFO, "not wanted");
 	for (int i = 0; i < 3; i++)
 		apus_warn_once(&warned, "number %d", i);
@@ -97,9 +92,8 @@ static void test_levels_and_once(void **state)
 	assert_int_equal(apus_set_log_handler(record, NULL, 9), APUS_EINVAL);
 }
 
-static void test_rate_limit_is_for_each_site(void **state)
+static void test_rate_limit_is_for_each_site(void **)
 {
-	(void)state;
 	for (int i = 0; i < 1000; i++)
 		apus_warn("flood %d", i);
 	apus_warn("another kind");
@@ -115,11 +109,10 @@ static void *flood(void *unused)
 	return unused;
 }
 
-static void test_blocked_handler_blocks_no_producer(void **state)
+static void test_blocked_handler_blocks_no_producer(void **)
 {
 	pthread_t threads[3];
 
-	(void)state;
 	assert_int_equal(apus_set_log_rate(UINT32_MAX, 1), 0);
 	seen.holds = true;
 	assert_int_equal(apus_log_acquire(), 0);
@@ -137,12 +130,11 @@ static void test_blocked_handler_blocks_no_producer(void **state)
 	assert_int_equal(seen.delivered + seen.suppressed, 20001);
 }
 
-static void test_child_does_not_repeat_messages(void **state)
+static void test_child_does_not_repeat_messages(void **)
 {
 	int status;
 	pid_t child;
 
-	(void)state;
 	apus_warn("parent");
 	child = fork();
 	if (child == 0) {
@@ -163,12 +155,11 @@ static void *fail_and_read_mask(void *mask)
 	return NULL;
 }
 
-static void test_threads_have_own_errors_and_block_signals(void **state)
+static void test_threads_have_own_errors_and_block_signals(void **)
 {
 	pthread_t thread;
 	sigset_t mask;
 
-	(void)state;
 	assert_int_equal(apus_fail(APUS_ELIMIT, "limit %d", 3), APUS_ELIMIT);
 	assert_int_equal(
 		apus_thread_start("test", APUS_ANY_CORE, 0, fail_and_read_mask, &mask, &thread), 0);

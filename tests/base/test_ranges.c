@@ -69,9 +69,8 @@ static void play(struct apus_ranges *set, int64_t base)
 	}
 }
 
-static void a_set_follows_the_model(void **state)
+static void a_set_follows_the_model(void **)
 {
-	(void)state;
 	for (uint32_t limit = 0; limit < 6; limit++) {
 		struct apus_ranges set = {.limit = limit}, copy = {0};
 
@@ -85,21 +84,19 @@ static void a_set_follows_the_model(void **state)
 	}
 }
 
-static void a_set_stays_in_the_array_of_its_caller(void **state)
+static void a_set_stays_in_the_array_of_its_caller(void **)
 {
 	struct apus_range array[4];
 	struct apus_ranges set = {array, 0, 4, 4};
 
-	(void)state;
 	play(&set, 1);
 	assert_ptr_equal(set.at, array);
 }
 
-static void invalid_numbers_are_ignored(void **state)
+static void invalid_numbers_are_ignored(void **)
 {
 	struct apus_ranges set = {0};
 
-	(void)state;
 	assert_true(apus_ranges_add(&set, INT64_MIN, 0) && set.count == 0);
 	assert_int_equal(apus_ranges_lacked(&set, INT64_MIN, INT64_MAX), INT64_MAX - 1);
 	assert_true(apus_ranges_add(&set, INT64_MIN, INT64_MAX));

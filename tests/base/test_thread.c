@@ -46,17 +46,15 @@ static void check(const char *policy)
 	assert_int_equal(run_under(policy, program), 0);
 }
 
-static void fixed_priorities(void **state)
+static void fixed_priorities(void **)
 {
-	(void)state;
 	check("--fifo 1");
 	check("--rr 1");
 	check("--fifo --reset-on-fork 1");
 }
 
-static void deadline(void **state)
+static void deadline(void **)
 {
-	(void)state;
 	check("--deadline --sched-runtime 2000000 --sched-period 20000000 0");
 }
 

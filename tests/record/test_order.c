@@ -42,18 +42,16 @@ static void expect_order(const char *script, const char *wanted)
 	sequencer_fini(&q);
 }
 
-static void test_each_change_passes_once(void **state)
+static void test_each_change_passes_once(void **)
 {
-	(void)state;
 	expect_order("w123", "123");
 	expect_order("f345o456", "3456");
 	expect_order("w12o123w3o123", "123");
 	expect_order("w57w467!", "4567");
 }
 
-static void test_changes_wait_for_earlier_ones(void **state)
+static void test_changes_wait_for_earlier_ones(void **)
 {
-	(void)state;
 	expect_order("w567o1378", "135678");
 	expect_order("w13o234", "1234");
 	expect_order("+o4w2345o5", "2345");
@@ -62,9 +60,8 @@ static void test_changes_wait_for_earlier_ones(void **state)
 	expect_order("o1w3o23", "123");
 }
 
-static void test_a_late_change_is_kept(void **state)
+static void test_a_late_change_is_kept(void **)
 {
-	(void)state;
 	expect_order("o4f2345o5", "4235");
 	expect_order("w5!w3o12345", "53124");
 }
@@ -81,13 +78,12 @@ int64_t session_wall_ns(void)
 	return monotonic_ns + offset_ns;
 }
 
-static void test_log_times_ignore_steps(void **state)
+static void test_log_times_ignore_steps(void **)
 {
 	static const int64_t steps[] = {0, 3600 * SECOND, -7200 * SECOND, SECOND / 50, 0};
 	const int64_t start_ns = offset_ns = 1000000 * SECOND;
 	struct steady_clock clock;
 
-	(void)state;
 	steady_init(&clock);
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		const int64_t before_ns = (monotonic_ns += SECOND) + offset_ns;

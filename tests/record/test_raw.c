@@ -88,11 +88,10 @@ static void keep(void *user, const struct apus_raw_sample *sample)
 	log->count++;
 }
 
-static bool has_room(void *user, uint32_t payload_bytes)
+static bool has_room(void *user, uint32_t)
 {
 	struct log *log = user;
 
-	(void)payload_bytes;
 	return log->count < log->room;
 }
 
@@ -185,9 +184,8 @@ static void check_script(const struct log *log, int64_t since_ns)
 	}
 }
 
-static void every_change_passes_twice(void **state)
+static void every_change_passes_twice(void **)
 {
-	(void)state;
 	for (enum route route = LOCAL; route <= UDP; route++) {
 		static struct log first, second;
 		struct pair pair = open_pair(route);
@@ -238,7 +236,7 @@ static void every_change_passes_twice(void **state)
 }
 
 /* Fast DDS disposes by key hash alone. Other routes do not carry that, but must go on working. */
-static void a_dispose_with_only_a_hash(void **state)
+static void a_dispose_with_only_a_hash(void **)
 {
 	static const uint8_t payloads[2][12] = {{0, 1, 0, 0, 7}, {0, 1, 0, 0, 8}};
 	static const uint8_t hash[APUS_KEY_HASH_BYTES] = {0, 0, 0, 7};
@@ -248,7 +246,6 @@ static void a_dispose_with_only_a_hash(void **state)
 		{.payload = payloads[1], .payload_bytes = 12},
 	};
 
-	(void)state;
 	for (enum route route = LOCAL; route <= UDP; route++) {
 		struct pair pair = open_pair(route);
 		struct apus_qos qos;
@@ -271,7 +268,7 @@ static void a_dispose_with_only_a_hash(void **state)
 	}
 }
 
-static void a_writer_for_one_reader(void **state)
+static void a_writer_for_one_reader(void **)
 {
 	struct pair pair = open_pair(UDP);
 	struct apus_qos qos;
@@ -281,7 +278,6 @@ static void a_writer_for_one_reader(void **state)
 	struct apus_writer *w;
 	struct apus_guid guid;
 
-	(void)state;
 	qos.durability = APUS_PERSISTENT;
 	other = reader_like(pair.to, &o);
 	chosen = reader_like(pair.to, &o);
@@ -318,7 +314,7 @@ static void note_event(const struct apus_graph_event *e, void *user)
 	events->count++;
 }
 
-static void a_watch_sees_each_change(void **state)
+static void a_watch_sees_each_change(void **)
 {
 	struct pair pair = open_pair(UDP);
 	struct apus_qos qos;
@@ -327,7 +323,6 @@ static void a_watch_sees_each_change(void **state)
 	struct apus_graph_watch *watch, *late_watch;
 	struct apus_writer *w;
 
-	(void)state;
 	assert_int_equal(apus_graph_watch_create(pair.to, note_event, &early, &watch), 0);
 	assert_int_equal(apus_writer_new(pair.from, &o, &w), 0);
 	AWAIT(early.count == 2);
@@ -384,20 +379,18 @@ static bool is_stamped_before_poll(const char *transport, const char *timestamps
 	return stamped > 80;
 }
 
-static void the_kernel_gives_the_reception_time(void **state)
+static void the_kernel_gives_the_reception_time(void **)
 {
-	(void)state;
 	assert_true(is_stamped_before_poll("socket", "kernel"));
 	assert_true(is_stamped_before_poll("auto", "nic"));
 	assert_false(is_stamped_before_poll("auto", "off"));
 }
 
 /* The readers take nothing until all is written, and the one with the later changes then asks first. */
-static void an_ordered_subscriber_merges_its_raw_readers(void **state)
+static void an_ordered_subscriber_merges_its_raw_readers(void **)
 {
 	const struct apus_group_options group = {APUS_SCOPE_GROUP, .ordered_access = true};
 
-	(void)state;
 	for (enum route route = LOCAL; route <= UDP; route++) {
 		static struct log log;
 		struct pair pair = open_pair(route);
@@ -448,11 +441,10 @@ static void an_ordered_subscriber_merges_its_raw_readers(void **state)
 	}
 }
 
-static void bad_type_objects_are_refused(void **state)
+static void bad_type_objects_are_refused(void **)
 {
 	const struct apus_type *type;
 
-	(void)state;
 	assert_int_equal(apus_type_build("nonsense", 8, "nonsense", 8, &type), APUS_EENCODING);
 }
 

@@ -26,9 +26,8 @@ static struct {
 	struct log_record kept[READERS];
 } f;
 
-static void release(void *user, uint32_t slot)
+static void release(void *, uint32_t slot)
 {
-	(void)user;
 	assert_int_not_equal(f.slots[slot], 0);
 	f.slots[slot] = 0;
 }
@@ -45,9 +44,8 @@ static void join(int k)
 	f.kept[k].slot = LOG_NO_SLOT;
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	srand(1);
 	f.memory = calloc(1, apus_shm_log_bytes(log_shape));
 	log_writer_init(&f.w, f.memory, QUOTA, release, NULL);
@@ -57,9 +55,8 @@ static int set_up(void **state)
 	return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	for (int k = 0; k < READERS; k++)
 		log_leave(&f.w, k);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(f.slots); i++)
@@ -112,11 +109,10 @@ static uint32_t take_all(int k)
 	return count;
 }
 
-static void test_sizes(void **state)
+static void test_sizes(void **)
 {
 	struct apus_shm_log_shape shape;
 
-	(void)state;
 	assert_false(apus_shm_log_shape(1, 0, &shape) || apus_shm_log_shape(6, 0, &shape));
 	assert_false(apus_shm_log_shape(2 * APUS_SHM_CAPACITY_MAX, 0, &shape));
 	assert_false(apus_shm_log_shape(8, APUS_SHM_INLINE_MAX + 1, &shape));
@@ -128,9 +124,8 @@ static void test_sizes(void **state)
 }
 
 /* Readers 0 and 1 want all records, and 2 and 3 a tenth. Only reader 4 keeps up. */
-static void test_frozen_readers(void **state)
+static void test_frozen_readers(void **)
 {
-	(void)state;
 	for (int i = 0; i < 30 * LOG_CELLS; i++) {
 		assert_int_equal(put(i % 10 ? 0x13 : 0x1f, false) & 0x12, 0x12);
 		assert_true(take(4));
@@ -144,11 +139,10 @@ static void test_frozen_readers(void **state)
 }
 
 /* Reader 2 pins everything, which keeps no more than its quota. */
-static void test_quota(void **state)
+static void test_quota(void **)
 {
 	struct log_record record;
 
-	(void)state;
 	f.pages[2].pins[0] = UINT64_MAX;
 	for (int i = 0; i < 100; i++) {
 		assert_int_equal(put(0x17, true), i < QUOTA ? 0x17 : 0x12);
@@ -161,11 +155,10 @@ static void test_quota(void **state)
 	assert_int_equal(take_all(1), QUOTA);
 }
 
-static void test_nonsense_cursor(void **state)
+static void test_nonsense_cursor(void **)
 {
 	static const int64_t steps[][2] = {{5, 1}, {2, 3}, {-1, 1}, {0, -1}, {1 << 30, 1 << 30}};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(steps); i++) {
 		const struct apus_shm_cursor c = f.readers[0].next;
 
@@ -181,11 +174,10 @@ static void test_nonsense_cursor(void **state)
 	}
 }
 
-static void test_nonsense_stamp(void **state)
+static void test_nonsense_stamp(void **)
 {
 	struct log_record record;
 
-	(void)state;
 	*apus_shm_log_free_cell(&f.w.log) = f.w.log.tail + 1 + LOG_CELLS;
 	assert_false(log_take(&f.readers[0], &record));
 	put(1, false);
@@ -203,11 +195,10 @@ static void scribble(int k)
 }
 
 /* Readers 4 and 5 write nonsense. */
-static void test_random(void **state)
+static void test_random(void **)
 {
 	int resting = 0, wants_all = 0, slot_share = 0;
 
-	(void)state;
 	for (int step = 0; step < STEPS; step++) {
 		const int k = rand() % READERS, what = rand() % 400;
 
@@ -227,11 +218,10 @@ static void test_random(void **state)
 	assert_int_equal(f.w.log.broken & 0xf, 0);
 }
 
-static void test_ready_bitmap(void **state)
+static void test_ready_bitmap(void **)
 {
 	struct apus_shm_ready *ready = &f.pages[0].ready;
 
-	(void)state;
 	assert_true(apus_shm_log_is_polled(&f.w.log, 3));
 	put(2, false);
 	assert_true(apus_shm_log_arm(&f.readers[0]) && apus_shm_ready_doze(ready));

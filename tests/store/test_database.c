@@ -40,12 +40,11 @@ static void reopen(void)
 	database_skip_syncs(&d);
 }
 
-static int remove_files(void **state)
+static int remove_files(void **)
 {
 	static const char *const names[] = {PATH, PATH "-wal", PATH "-shm", PATH ".old-1",
 					    PATH ".old-1-wal"};
 
-	(void)state;
 	database_close(&d);
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		unlink(names[i]);
@@ -121,11 +120,10 @@ static int64_t count_lacked(int64_t version_id, int64_t first, int64_t last)
 	return count;
 }
 
-static void digests_and_seeks_do_not_depend_on_blocks(void **state)
+static void digests_and_seeks_do_not_depend_on_blocks(void **)
 {
 	struct origin a, b;
 
-	(void)state;
 	create(7);
 	add("A", 1, 2000, 0);
 	for (int64_t part = 0; part < 20; part++)
@@ -140,9 +138,8 @@ static void digests_and_seeks_do_not_depend_on_blocks(void **state)
 	assert_int_equal(database_digest(&d, &a, (struct apus_range){1, 2001}), 0);
 }
 
-static void retention_takes_the_lowest_numbers_first(void **state)
+static void retention_takes_the_lowest_numbers_first(void **)
 {
-	(void)state;
 	create(7);
 	add("A", 201, 300, 0);
 	add("A", 101, 200, 0);
@@ -157,11 +154,10 @@ static void retention_takes_the_lowest_numbers_first(void **state)
 	}
 }
 
-static void more_keys_than_the_cache_survive_a_kill(void **state)
+static void more_keys_than_the_cache_survive_a_kill(void **)
 {
 	int64_t payload[2];
 
-	(void)state;
 	create(135000);
 	add("A", 1, 140000, 0);
 	reopen();
@@ -224,13 +220,12 @@ static bool bad_survives(size_t bytes)
 	return survives();
 }
 
-static void damage_anywhere_is_never_served(void **state)
+static void damage_anywhere_is_never_served(void **)
 {
 	const char *fresh = getenv("APUS_TEST_SEED");
 	unsigned seed = fresh ? (unsigned)strtoul(fresh, NULL, 10) : 1, refused = 0;
 	const size_t bytes = make_good();
 
-	(void)state;
 	/* First each page is wiped, and then single bits flip in bytes that are in use. */
 	for (size_t trial = 0, at; trial < 200; trial++) {
 		memcpy(bad, good, bytes);
@@ -247,7 +242,7 @@ static void damage_anywhere_is_never_served(void **state)
 }
 
 /* SQLite reads its list of tables only up to a broken entry, so one bit can hide several tables. */
-static void a_damaged_list_of_tables_hides_no_loss(void **state)
+static void a_damaged_list_of_tables_hides_no_loss(void **)
 {
 	static const struct {
 		const char *text;
@@ -258,7 +253,6 @@ static void a_damaged_list_of_tables_hides_no_loss(void **state)
 		     {"Y KEY, shelf, place, seq", 0, true}};
 	const size_t bytes = make_good();
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(flips) / sizeof(flips[0]); i++) {
 		uint8_t *at;
 
@@ -270,7 +264,7 @@ static void a_damaged_list_of_tables_hides_no_loss(void **state)
 	}
 }
 
-static void no_two_tables_hide_a_loss_together(void **state)
+static void no_two_tables_hide_a_loss_together(void **)
 {
 	const size_t bytes = make_good();
 	const int64_t pages[] = {
@@ -278,7 +272,6 @@ static void no_two_tables_hide_a_loss_together(void **state)
 		sql_number(&d, "SELECT rootpage FROM sqlite_master WHERE name = 'spans'"),
 		sql_number(&d, "SELECT rootpage FROM sqlite_master WHERE name = 'blocks'")};
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		memcpy(bad, good, bytes);
 		memset(bad + (pages[i] - 1) * 4096, 0, 4096);
@@ -287,7 +280,7 @@ static void no_two_tables_hide_a_loss_together(void **state)
 	}
 }
 
-static void a_record_that_is_cut_off_is_refused(void **state)
+static void a_record_that_is_cut_off_is_refused(void **)
 {
 	struct row row = {
 		INT64_MAX, .instance = {1}, .heard = {APUS_FEED_HEARD_MAX},
@@ -295,7 +288,6 @@ static void a_record_that_is_cut_off_is_refused(void **state)
 	uint8_t record[RECORD_HEAD_BYTES + 1], *end;
 	struct row got = {0};
 
-	(void)state;
 	memset(row.heard.writers, 0xff, sizeof(row.heard.writers));
 	end = record_write(record, &(struct row){0}, &row);
 	assert_ptr_equal(record_read(record, end, &got), end);
@@ -305,12 +297,11 @@ static void a_record_that_is_cut_off_is_refused(void **state)
 		assert_null(record_read(record, --end, &got));
 }
 
-static void the_latest_disposes_outlast_their_time(void **state)
+static void the_latest_disposes_outlast_their_time(void **)
 {
 	struct topic_version *version;
 	int64_t payload[2];
 
-	(void)state;
 	create(12000);
 	d.retention = (struct retention){APUS_INFINITE_NS, NS_PER_SEC, .keeps_disposes = true};
 	add("A", 1, key_count, 1);

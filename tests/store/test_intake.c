@@ -101,14 +101,13 @@ static void answer_late(struct apus_participant *p, const struct topic_version *
 	assert_true(last->next && last->next->type);
 }
 
-static void a_writer_waits_alone_for_its_type(void **state)
+static void a_writer_waits_alone_for_its_type(void **)
 {
 	struct apus_participant *p = join("gateway");
 	struct apus_writer *first = open_writer(p, "@appendable struct Order { @key long id; };"),
 			   *second;
 	const struct topic_version *version;
 
-	(void)state;
 	assert_true(database_open(&store.database, PATH, &catalog));
 	store.database.retention = (struct retention){APUS_INFINITE_NS, APUS_INFINITE_NS};
 	store.participant = join(APUS_STORE_NAME);

@@ -93,9 +93,8 @@ static void fill_budget(const struct route_pair *p, struct stream *s)
 }
 
 /* The table of instances has to grow into memory that payloads have used. */
-static void test_a_reader_accepts_new_keys_again(void **state)
+static void test_a_reader_accepts_new_keys_again(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct route_pair p;
 		struct stream s;
@@ -109,9 +108,8 @@ static void test_a_reader_accepts_new_keys_again(void **state)
 }
 
 /* Nothing is taken from the second reader, so nothing but the retry makes it go on. */
-static void test_a_reader_gets_the_memory_of_another(void **state)
+static void test_a_reader_gets_the_memory_of_another(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct stream first, second;
 		struct route_pair p;
@@ -128,14 +126,13 @@ static void test_a_reader_gets_the_memory_of_another(void **state)
 }
 
 /* A burst has filled the pool of a writer, and has been acknowledged. */
-static void test_a_reader_gets_the_memory_of_a_writer(void **state)
+static void test_a_reader_gets_the_memory_of_a_writer(void **)
 {
 	static struct image image;
 	struct apus_qos qos = reliable_qos();
 	struct stream burst = {0}, s;
 	struct route_pair p;
 
-	(void)state;
 	open_pair(&p, ROUTE_SAME);
 	qos.history = APUS_KEEP_ALL;
 	qos.max_blocking_ns = 0;
@@ -167,9 +164,8 @@ static struct stream open_best_effort(const struct route_pair *p, const char *to
 }
 
 /* One instance has all samples. Each is awaited, so that the way loses none. */
-static void test_a_best_effort_reader_keeps_all(void **state)
+static void test_a_best_effort_reader_keeps_all(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct route_pair p;
 		struct stream s;

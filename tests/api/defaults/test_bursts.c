@@ -133,11 +133,10 @@ static uint32_t play(unsigned seed)
 	return got;
 }
 
-static void bursts_arrive_whole(void **state)
+static void bursts_arrive_whole(void **)
 {
 	uint32_t over_udp[SEEDS];
 
-	(void)state;
 	route_open(&pair, ROUTE_UDP, 9, NULL);
 	for (unsigned seed = 0; seed < SEEDS; seed++)
 		over_udp[seed] = play(seed);
@@ -154,12 +153,11 @@ static void bursts_arrive_whole(void **state)
 }
 
 /* The readers stop one after another, so each holds other slots. */
-static void declared_limits_serve_every_reader(void **state)
+static void declared_limits_serve_every_reader(void **)
 {
 	enum { READERS = 20, BURST = 10 };
 	struct apus_reader *r[READERS];
 
-	(void)state;
 	route_open(&pair, ROUTE_SHM, 9, NULL);
 	open_writer(1, 2048);
 	for (int i = 0; i < READERS; i++)
@@ -208,11 +206,10 @@ static size_t memory_after(uint32_t first_bytes)
 	return total;
 }
 
-static void a_growing_sample_leaves_little_behind(void **state)
+static void a_growing_sample_leaves_little_behind(void **)
 {
 	const size_t constant = memory_after(LARGEST), growing = memory_after(1000000);
 
-	(void)state;
 	print_message("constant: %zu bytes, growing: %zu\n", constant, growing);
 	assert_in_range(growing, LARGEST, constant * 3 / 2);
 }

@@ -30,14 +30,13 @@ static struct apus_participant *join_unreachable(const char *name, const char *v
 }
 
 /* The records of so many endpoints need more than one burst. */
-static void samples_and_goodbyes_arrive(void **state)
+static void samples_and_goodbyes_arrive(void **)
 {
 	struct apus_participant *a = join_unreachable(NULL, NULL),
 				*b = join_unreachable(NULL, NULL);
 	struct apus_writer *writers[TOPICS];
 	struct apus_reader *readers[TOPICS];
 
-	(void)state;
 	for (uint32_t i = 0; i < TOPICS; i++) {
 		writers[i] = writer_on(a, i);
 		readers[i] = reader_on(b, i);
@@ -56,7 +55,7 @@ static void samples_and_goodbyes_arrive(void **state)
 }
 
 /* The last participant meets the first, so the others have had their chance by then. */
-static void settings_still_separate(void **state)
+static void settings_still_separate(void **)
 {
 	static const char *const settings[][2] = {{"domain", "173"},
 						  {"domain.tag", "other"},
@@ -68,7 +67,6 @@ static void settings_still_separate(void **state)
 	struct apus_writer *writer = writer_on(first, 0);
 	struct apus_reader *readers[COUNT];
 
-	(void)state;
 	for (int i = 0; i < COUNT; i++) {
 		others[i] = join_unreachable(settings[i][0], settings[i][1]);
 		readers[i] = reader_on(others[i], 0);
@@ -82,7 +80,7 @@ static void settings_still_separate(void **state)
 }
 
 /* A stopped peer holds nobody up, and is met again once its lease has run out. */
-static void a_frozen_peer_comes_back(void **state)
+static void a_frozen_peer_comes_back(void **)
 {
 	const pid_t child = fork();
 	struct apus_participant *a, *b;
@@ -90,7 +88,6 @@ static void a_frozen_peer_comes_back(void **state)
 	struct apus_reader *reader;
 	int status;
 
-	(void)state;
 	if (child == 0) {
 		expect_sample(reader_on(join_unreachable("lease", "1s"), 0), 7);
 		_exit(0);

@@ -60,20 +60,18 @@ static void exchange_on_many_topics(uint32_t count)
 	apus_participant_destroy(b);
 }
 
-static void endpoints_follow_use(void **state)
+static void endpoints_follow_use(void **)
 {
-	(void)state;
 	exchange_on_many_topics(5000);
 }
 
-static void participants_follow_use(void **state)
+static void participants_follow_use(void **)
 {
 	enum { COUNT = 12 }; /* the tables start with room for 8 */
 	struct apus_participant *p[COUNT];
 	struct apus_reader *readers[COUNT];
 	struct apus_writer *w;
 
-	(void)state;
 	for (int i = 0; i < COUNT; i++) {
 		p[i] = join(NULL, NULL);
 		readers[i] = reader_on(p[i], 0);
@@ -88,18 +86,17 @@ static void participants_follow_use(void **state)
 		apus_participant_destroy(p[i]);
 }
 
-static void deleted_endpoints_leave_the_discovery_history(void **state)
+static void deleted_endpoints_leave_the_discovery_history(void **)
 {
 	struct apus_participant *p = join(NULL, NULL);
 
-	(void)state;
 	for (uint32_t i = 0; i < 3000; i++)
 		apus_writer_destroy(writer_on(p, i));
 	assert_in_range(p->builtin->pairs[APUS_CTL_PUBLICATIONS].writer->cache.keys.count, 0, 513);
 	apus_participant_destroy(p);
 }
 
-static void filters_follow_use(void **state)
+static void filters_follow_use(void **)
 {
 	enum { READERS = 1100, TERMS = 500 };
 	static char text[TERMS * 32];
@@ -110,7 +107,6 @@ static void filters_follow_use(void **state)
 	struct apus_reader *last = NULL, *longest;
 	char *at = text;
 
-	(void)state;
 	for (int i = 0; i < TERMS; i++)
 		at += sprintf(at, "%snumber = %d", i ? "         OR " : "", 2000 + 2 * i);
 	assert_int_equal(apus_reader_new(p, &o, &longest), 0);
@@ -141,14 +137,13 @@ static int writer_rows(struct apus_stats *stats)
 	return count;
 }
 
-static void the_counter_file_follows_use(void **state)
+static void the_counter_file_follows_use(void **)
 {
 	char path[64];
 	struct apus_participant *p;
 	struct apus_stats *stats;
 	struct stat st;
 
-	(void)state;
 	snprintf(path, sizeof(path), "/tmp/apus-test-growth-%d", (int)getpid());
 	p = join("stats.file", path);
 	assert_int_equal(stat(path, &st), 0);
@@ -162,7 +157,7 @@ static void the_counter_file_follows_use(void **state)
 }
 
 /* Discovery must go on when the application has used the budget up. */
-static void the_budget_refuses_an_endpoint_and_no_more(void **state)
+static void the_budget_refuses_an_endpoint_and_no_more(void **)
 {
 	struct apus_participant *p = join("memory.budget_mib", "1"), *late;
 	struct apus_writer_options o = {sizeof(o), "More", &order_type};
@@ -170,7 +165,6 @@ static void the_budget_refuses_an_endpoint_and_no_more(void **state)
 	struct apus_reader *r;
 	int rc, count = 0;
 
-	(void)state;
 	put(first, 1);
 	while ((rc = apus_writer_new(p, &o, &w)) == 0)
 		count++;
@@ -197,9 +191,8 @@ static void exchange(struct apus_writer *w, struct apus_reader *r)
 }
 
 /* Discovery allocates until it has settled, so the test waits for three quiet rounds in a row. */
-static void steady_traffic_allocates_nothing(void **state)
+static void steady_traffic_allocates_nothing(void **)
 {
-	(void)state;
 	for (int shares = 0; shares < 2; shares++) {
 		struct apus_participant *a = join(shares ? NULL : "shm", "off"),
 					*b = join(NULL, NULL);
@@ -226,7 +219,7 @@ static void steady_traffic_allocates_nothing(void **state)
 	}
 }
 
-static void limits_beyond_the_machine_are_refused(void **state)
+static void limits_beyond_the_machine_are_refused(void **)
 {
 	struct apus_participant *p = join(NULL, NULL);
 	struct apus_qos qos = reliable_qos();
@@ -235,7 +228,6 @@ static void limits_beyond_the_machine_are_refused(void **state)
 	struct apus_writer *w;
 	struct apus_reader *r;
 
-	(void)state;
 	qos.history = APUS_KEEP_ALL;
 	qos.max_sample_bytes = 1 << 30;
 	qos.max_samples = qos.max_samples_per_instance = 100000;
@@ -262,7 +254,7 @@ static void write_file(const char *directory, const char *name, const char *text
 	fclose(file);
 }
 
-static void the_lowest_limit_of_the_control_groups_counts(void **state)
+static void the_lowest_limit_of_the_control_groups_counts(void **)
 {
 	static const char *const tree[][2] = {
 		{"self", "0::/a/b\n"},
@@ -275,7 +267,6 @@ static void the_lowest_limit_of_the_control_groups_counts(void **state)
 	};
 	char root[] = "/tmp/apus-test-cgroup-XXXXXX", path[128];
 
-	(void)state;
 	assert_non_null(mkdtemp(root));
 	snprintf(path, sizeof(path), "%s/self", root);
 	assert_true(apus_machine_cgroup_bytes(path, root) == UINT64_MAX);
@@ -291,13 +282,12 @@ static void the_lowest_limit_of_the_control_groups_counts(void **state)
 	assert_int_equal(rmdir(root), 0);
 }
 
-static void defaults_fit_a_small_address_space(void **state)
+static void defaults_fit_a_small_address_space(void **)
 {
 	struct apus_participant *p;
 	struct rlimit usual;
 	char why[256] = "";
 
-	(void)state;
 	if (SANITIZED)
 		skip();
 	assert_int_equal(getrlimit(RLIMIT_AS, &usual), 0);
@@ -310,12 +300,11 @@ static void defaults_fit_a_small_address_space(void **state)
 	assert_non_null(strstr(why, " MiB, but ulimit -v leaves "));
 }
 
-static void defaults_stay_small_in_locked_memory(void **state)
+static void defaults_stay_small_in_locked_memory(void **)
 {
 	const uint64_t before = status_bytes("VmRSS:");
 	struct apus_participant *p;
 
-	(void)state;
 	if (SANITIZED || geteuid() != 0 || mlockall(MCL_FUTURE) != 0)
 		skip();
 	p = join(NULL, NULL);
@@ -343,11 +332,10 @@ static int count_mappings(void)
 }
 
 /* The kernel allows 65,530 mappings by default. A memfd for each endpoint would show here too. */
-static void idle_endpoints_stay_small(void **state)
+static void idle_endpoints_stay_small(void **)
 {
 	const uint32_t pairs = 120;
 
-	(void)state;
 	if (SANITIZED)
 		skip();
 	for (int grows = 0; grows < 2; grows++) {

@@ -100,14 +100,13 @@ static int write_late(void)
 	return apus_writer_wait_acked(w, PATIENCE_NS) || apus_participant_destroy(p);
 }
 
-static void a_reader_waits_for_a_stopped_writer(void **state)
+static void a_reader_waits_for_a_stopped_writer(void **)
 {
 	const pid_t child = fork();
 	struct apus_participant *p;
 	struct apus_reader *r;
 	int status;
 
-	(void)state;
 	if (child == 0)
 		_exit(write_late());
 	p = join(NULL, NULL);

@@ -69,9 +69,8 @@ static void expect_pages(const char *setting, bool is_declared, int files, const
 	assert_int_equal(apus_participant_destroy(receiver) | apus_participant_destroy(sender), 0);
 }
 
-static void the_setting_governs_pools_and_logs(void **state)
+static void the_setting_governs_pools_and_logs(void **)
 {
-	(void)state;
 	expect_pages(NULL, true, 9, "1 of 1 pools and 1 of 1 logs on 2 MiB pages");
 	expect_pages(NULL, true, 1, "1 of 1 pools and 0 of 1 logs");
 	expect_pages(NULL, true, 0, "0 of 1 pools and 0 of 1 logs");
@@ -99,12 +98,11 @@ static void expect_refusal(struct apus_participant *p, const char *cause)
 	assert_failure(apus_reader_new(p, &ro, &reader), APUS_ENOMEM, cause);
 }
 
-static void required_pages_that_are_missing_are_an_error(void **state)
+static void required_pages_that_are_missing_are_an_error(void **)
 {
 	struct apus_participant *p;
 	char why[256];
 
-	(void)state;
 	huge_files_left = 0;
 	assert_int_equal(try_join("memory.hugepages", "on", &p, why), APUS_ENOMEM);
 	assert_non_null(strstr(why, "vm.nr_hugepages"));
@@ -114,9 +112,8 @@ static void required_pages_that_are_missing_are_an_error(void **state)
 	assert_int_equal(apus_participant_destroy(p), 0);
 }
 
-static void refused_pages_are_an_error(void **state)
+static void refused_pages_are_an_error(void **)
 {
-	(void)state;
 	huge_files_left = 0;
 	for (int has_shm = 0; has_shm < 2; has_shm++) {
 		struct apus_participant *p = join("shm", has_shm ? "auto" : "off");

@@ -85,13 +85,12 @@ static int pass(const struct stream *s, uint32_t pixel_count, uint32_t name_coun
 	return rc;
 }
 
-static void test_the_arena_follows_use(void **state)
+static void test_the_arena_follows_use(void **)
 {
 	struct stream s = open_stream(NULL, NULL);
 	struct apus_sample sample;
 	struct frame frame;
 
-	(void)state;
 	for (uint32_t i = 0; i < IMAGE_BYTES; i++)
 		pixels[i] = (uint8_t)(i + (i >> 8));
 	assert_int_equal(write_frame(&s, 1, 100), 0);
@@ -110,23 +109,21 @@ static void test_the_arena_follows_use(void **state)
 	apus_participant_destroy(s.p);
 }
 
-static void test_the_budget_bounds_the_arena(void **state)
+static void test_the_budget_bounds_the_arena(void **)
 {
 	struct stream s = open_stream("memory.budget_mib", "3");
 
-	(void)state;
 	assert_failure(pass(&s, 1, 1024), APUS_ELIMIT, "memory.budget_mib (3)");
 	assert_int_equal(pass(&s, 1, 760), 1);
 	apus_participant_destroy(s.p);
 }
 
-static void test_a_full_budget_does_not_stop_a_take(void **state)
+static void test_a_full_budget_does_not_stop_a_take(void **)
 {
 	struct stream s = open_stream("memory.budget_mib", "3");
 	struct frame frame;
 	int written = 0;
 
-	(void)state;
 	while (write_frame(&s, 100000, 500) == 0)
 		written++;
 	assert_true(written > 0 && participant_stat(s.p, "memory.refusals") > 0);
@@ -135,11 +132,10 @@ static void test_a_full_budget_does_not_stop_a_take(void **state)
 	apus_participant_destroy(s.p);
 }
 
-static void test_the_arena_is_counted_and_shrinks(void **state)
+static void test_the_arena_is_counted_and_shrinks(void **)
 {
 	struct stream s = open_stream(NULL, NULL);
 
-	(void)state;
 	assert_int_equal(pass(&s, 1, 1024), 1);
 	assert_true(participant_stat(s.p, "memory.used_bytes") >= 4 << 20);
 	for (int i = 0; i < 300; i++)
@@ -148,12 +144,11 @@ static void test_the_arena_is_counted_and_shrinks(void **state)
 	apus_participant_destroy(s.p);
 }
 
-static void test_payload_memory_goes_back_after_a_backlog(void **state)
+static void test_payload_memory_goes_back_after_a_backlog(void **)
 {
 	struct stream s = open_stream(NULL, NULL);
 	struct frame frame;
 
-	(void)state;
 	for (int i = 0; i < 200; i++)
 		assert_int_equal(write_frame(&s, 100000, 1), 0);
 	assert_true(participant_stat(s.p, "memory.used_bytes") >= 16 << 20);
@@ -168,11 +163,10 @@ static void test_payload_memory_goes_back_after_a_backlog(void **state)
 	apus_participant_destroy(s.p);
 }
 
-static void test_without_growth_it_is_declared(void **state)
+static void test_without_growth_it_is_declared(void **)
 {
 	struct stream s = open_stream("memory.growth", "off");
 
-	(void)state;
 	assert_int_equal(pass(&s, 1, 15), 1);
 	assert_failure(pass(&s, 1, 16), APUS_ELIMIT, "value_bytes (65536)");
 	apus_participant_destroy(s.p);

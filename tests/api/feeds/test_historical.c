@@ -76,9 +76,8 @@ static void gets_values(struct apus_reader *r, int count, int32_t value)
 	has_values(r, count, value);
 }
 
-static void live_writers_end_the_wait(void **state)
+static void live_writers_end_the_wait(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
 		struct apus_writer *empty;
 		struct apus_reader *r;
@@ -102,11 +101,10 @@ static void live_writers_end_the_wait(void **state)
 }
 
 /* So many that the reader collects their answers. Later writers take the places of some. */
-static void a_crowd_of_writers_ends_the_wait(void **state)
+static void a_crowd_of_writers_ends_the_wait(void **)
 {
 	enum { CROWD = 200 };
 
-	(void)state;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
 		struct apus_writer *writers[CROWD];
 		struct apus_reader *r;
@@ -129,9 +127,8 @@ static void a_crowd_of_writers_ends_the_wait(void **state)
 	}
 }
 
-static void an_added_key_has_the_owners_value(void **state)
+static void an_added_key_has_the_owners_value(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
 		struct apus_reader *r;
 
@@ -208,7 +205,7 @@ static pid_t start_store(const char *path)
 	_exit(1);
 }
 
-static void a_store_ends_the_wait(void **state)
+static void a_store_ends_the_wait(void **)
 {
 	char path[] = "/tmp/apus-test-store-XXXXXX";
 	const pid_t store = close(mkstemp(path)) == 0 ? start_store(path) : 0;
@@ -216,7 +213,6 @@ static void a_store_ends_the_wait(void **state)
 	struct apus_reader *r;
 	int rc;
 
-	(void)state;
 	assert_true(store > 0);
 	begin(ROUTE_SAME);
 	w = make_writer(APUS_PERSISTENT, 1, KEYS);
@@ -241,7 +237,7 @@ static void a_store_ends_the_wait(void **state)
 	unlink(path);
 }
 
-static void stored_values_outlive_their_senders(void **state)
+static void stored_values_outlive_their_senders(void **)
 {
 	char paths[2][32] = {"/tmp/apus-test-store-XXXXXX", "/tmp/apus-test-store-XXXXXX"};
 	const struct apus_watch_list none = {0};
@@ -251,7 +247,6 @@ static void stored_values_outlive_their_senders(void **state)
 	struct apus_writer *w;
 	pid_t stores[2];
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		assert_int_equal(close(mkstemp(paths[i])), 0);
 		stores[i] = start_store(paths[i]);

@@ -97,9 +97,8 @@ static void end(uint64_t lost)
 	route_close(&pair);
 }
 
-static void the_first_copy_counts(void **state)
+static void the_first_copy_counts(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
 		begin(route, APUS_KEEP_ALL, NULL);
 		put(primary, 1, 1, 3);
@@ -118,9 +117,8 @@ static void the_first_copy_counts(void **state)
 	}
 }
 
-static void a_late_standby_waits_for_the_primary(void **state)
+static void a_late_standby_waits_for_the_primary(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
 		begin(route, APUS_KEEP_ALL, "id = 1");
 		put(primary, 1, 1, 2);
@@ -135,9 +133,8 @@ static void a_late_standby_waits_for_the_primary(void **state)
 	}
 }
 
-static void a_hole_is_reported(void **state)
+static void a_hole_is_reported(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
 		begin(route, APUS_KEEP_ALL, NULL);
 		put(primary, 1, 1, 2);
@@ -149,16 +146,14 @@ static void a_hole_is_reported(void **state)
 	}
 }
 
-static void note_warning(void *told, enum apus_log_level level, const char *message)
+static void note_warning(void *told, enum apus_log_level, const char *message)
 {
-	(void)level;
 	if (strstr(message, "new stream name"))
 		*(_Atomic int *)told |= strncmp(message, "reader", 6) == 0 ? 1 : 2;
 }
 
-static void both_sides_report_reused_numbers(void **state)
+static void both_sides_report_reused_numbers(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
 		_Atomic int told = 0;
 
@@ -174,9 +169,8 @@ static void both_sides_report_reused_numbers(void **state)
 	}
 }
 
-static void keep_last_compares_for_each_instance(void **state)
+static void keep_last_compares_for_each_instance(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
 		begin(route, APUS_KEEP_LAST, NULL);
 		put(primary, 1, 5, 5);
@@ -192,11 +186,10 @@ static void keep_last_compares_for_each_instance(void **state)
 	}
 }
 
-static void the_writers_are_one_owner(void **state)
+static void the_writers_are_one_owner(void **)
 {
 	struct apus_writer *plain;
 
-	(void)state;
 	begin(ROUTE_UDP, APUS_KEEP_ALL, NULL);
 	plain = make_writer(NULL, 5, APUS_KEEP_ALL);
 	put(standby, 1, 1, 1);
@@ -232,14 +225,13 @@ static void a_later_writer_shares_and_raises_the_strength(void **)
 	}
 }
 
-static void mistakes_are_refused(void **state)
+static void mistakes_are_refused(void **)
 {
 	struct apus_writer_options options = {sizeof(options), "Other", &tick_types[1],
 					      .stream = ""};
 	struct apus_writer *w;
 	struct apus_guid guid;
 
-	(void)state;
 	begin(ROUTE_SAME, APUS_KEEP_ALL, NULL);
 	guid = apus_writer_guid(standby);
 	assert_int_equal(apus_writer_set_next_number(primary, 0), APUS_EINVAL);

@@ -14,13 +14,12 @@ static uint32_t group_of(const char *rules, const char *topic)
 	return (uint32_t)a.ip[12] << 24 | (uint32_t)(a.ip[13] << 16 | a.ip[14] << 8 | a.ip[15]);
 }
 
-static void the_first_matching_rule_applies(void **state)
+static void the_first_matching_rule_applies(void **)
 {
 	static const char rules[] = "md/a=239.1.1.1, md/*=239.2.0.0/24,Orders=off";
 	static const char *const wrong[] = {"10.0.0.1", "a=", "ff15::1", "239.0.0.1/8", "on"};
 	struct apus_dp_addr a;
 
-	(void)state;
 	assert_int_equal(group_of(rules, "md/a"), 0xef010101);
 	assert_int_equal(group_of(rules, "md/b") >> 8, 0xef0200);
 	assert_int_equal(group_of(rules, "Orders"), 0);
@@ -31,7 +30,7 @@ static void the_first_matching_rule_applies(void **state)
 		assert_ptr_equal(apus_ctl_topic_group(wrong[i], "x", 0, AF_INET, &a), wrong[i]);
 }
 
-static void each_topic_has_its_group(void **state)
+static void each_topic_has_its_group(void **)
 {
 	/* In some domains, two of these topics would share a group of the default range. */
 	static const char *const settings[] = {"worker.mode",      "spawned",     "multicast", "on",
@@ -45,7 +44,6 @@ static void each_topic_has_its_group(void **state)
 	const struct apus_writer_options wo = {sizeof(wo), topic, &apus_shape_type, .qos = &qos};
 	const struct apus_reader_options ro = {sizeof(ro), topic, &apus_shape_type, .qos = &qos};
 
-	(void)state;
 	route_open(&pair, ROUTE_UDP, 8, settings);
 	second = route_participant(&pair, 8, settings);
 	apus_qos_writer_default(&qos);

@@ -139,21 +139,19 @@ static void replace_lists(enum route route, int length)
 	route_close(&pair);
 }
 
-static void a_list_can_change_within_max_instances(void **state)
+static void a_list_can_change_within_max_instances(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++)
 		replace_lists(route, 3);
 	replace_lists(ROUTE_SHM, MANY);
 }
 
-static void a_loan_outlasts_its_key(void **state)
+static void a_loan_outlasts_its_key(void **)
 {
 	struct apus_sample loan;
 	struct apus_writer *w;
 	struct apus_reader *r;
 
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		open_pair(route, APUS_SHARED);
 		reader_qos.max_instances = 1;
@@ -185,13 +183,12 @@ static uint64_t missed_after_a_pause(struct apus_reader *r)
 	return status.total;
 }
 
-static void a_removed_key_misses_no_deadline(void **state)
+static void a_removed_key_misses_no_deadline(void **)
 {
 	struct apus_reader *r, *by_price;
 	struct apus_writer *w;
 	uint64_t missed;
 
-	(void)state;
 	open_pair(ROUTE_SAME, APUS_SHARED);
 	writer_qos.deadline_ns = reader_qos.deadline_ns = MSEC;
 	w = new_writer(0);
@@ -274,9 +271,8 @@ static void dispose_at_the_primary(enum route route, bool primary_is_first)
 	route_close(&pair);
 }
 
-static void a_dispose_overrules_the_standby_in_either_order(void **state)
+static void a_dispose_overrules_the_standby_in_either_order(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		dispose_at_the_primary(route, true);
 		dispose_at_the_primary(route, false);
@@ -284,7 +280,7 @@ static void a_dispose_overrules_the_standby_in_either_order(void **state)
 }
 
 /* The reader must remember the owner of each, although the instances are idle. */
-static void many_disposed_keys_stay_disposed(void **state)
+static void many_disposed_keys_stay_disposed(void **)
 {
 	static struct apus_shape shapes[MANY];
 	static const char *keys[MANY];
@@ -296,7 +292,6 @@ static void many_disposed_keys_stay_disposed(void **state)
 	struct apus_shape shape;
 	struct apus_reader *r;
 
-	(void)state;
 	open_pair(ROUTE_SAME, APUS_EXCLUSIVE);
 	assert_int_equal(apus_writer_new(pair.w, &wo, &standby), 0);
 	writer_qos.strength = 1;

@@ -96,9 +96,8 @@ static void close_feed(int written)
 	route_close(&pair);
 }
 
-static void an_added_key_brings_its_value_and_then_its_updates(void **state)
+static void an_added_key_brings_its_value_and_then_its_updates(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		open_feed(route, 0);
 		quote("O'Neil", 1);
@@ -129,14 +128,13 @@ static void an_added_key_brings_its_value_and_then_its_updates(void **state)
 }
 
 /* A new reader counts its match before the writer has the route. The moment must come after that. */
-static void a_new_reader_misses_nothing_behind_its_first_wait(void **state)
+static void a_new_reader_misses_nothing_behind_its_first_wait(void **)
 {
 	const char *const spawned[] = {"worker.mode", "spawned", NULL};
 	struct apus_qos qos;
 	struct apus_writer_options wo = {sizeof(wo), "Watch", &apus_shape_type};
 	struct apus_reader_options ro = {sizeof(ro), "Watch", &apus_shape_type};
 
-	(void)state;
 	route_open(&pair, ROUTE_SHM, 7, spawned);
 	assert_int_equal(apus_writer_new(pair.w, &wo, &writer), 0);
 	quote("A", 0);
@@ -178,18 +176,16 @@ static void watch_many(enum route route, uint32_t max_samples)
 	close_feed(MANY + (route == ROUTE_SHM));
 }
 
-static void ten_thousand_keys_work_with_any_limits(void **state)
+static void ten_thousand_keys_work_with_any_limits(void **)
 {
-	(void)state;
 	watch_many(ROUTE_SHM, 0);
 	watch_many(ROUTE_UDP, 0);
 	watch_many(ROUTE_UDP, MANY);
 }
 
 /* An update that races with the change must not arrive a second time as the current value. */
-static void a_busy_key_has_no_duplicate(void **state)
+static void a_busy_key_has_no_duplicate(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		open_feed(route, 0);
 		for (int x = 1; x <= 20; x++) {
@@ -206,11 +202,10 @@ static void a_busy_key_has_no_duplicate(void **state)
 	}
 }
 
-static void a_wider_filter_has_a_moment(void **state)
+static void a_wider_filter_has_a_moment(void **)
 {
 	char filter[32];
 
-	(void)state;
 	open_feed(ROUTE_UDP, 0);
 	for (int x = 1; x <= 50; x++) {
 		snprintf(filter, sizeof(filter), "x <= %d", x);
@@ -222,13 +217,12 @@ static void a_wider_filter_has_a_moment(void **state)
 }
 
 /* Also tests the superseded constructor. */
-static void a_bad_key_changes_nothing(void **state)
+static void a_bad_key_changes_nothing(void **)
 {
 	struct apus_reader_options o = {
 		.size = sizeof(o), .topic = "Watch", .type = &apus_shape_type};
 	struct apus_reader *by_x;
 
-	(void)state;
 	open_feed(ROUTE_SAME, 0);
 	o.watch = &(struct apus_watch_list){.member = "z"};
 	assert_int_equal(apus_reader_new(pair.r, &o, &by_x), APUS_EFILTER);
@@ -345,7 +339,7 @@ static const struct apus_type order_type = {.name = "Order",
 					    .members = order_members,
 					    .member_count = 4};
 
-static void a_key_must_be_a_value_of_the_member(void **state)
+static void a_key_must_be_a_value_of_the_member(void **)
 {
 	static const char *const rows[][3] = {
 		/* member, fits, does not */
@@ -362,7 +356,6 @@ static void a_key_must_be_a_value_of_the_member(void **state)
 	struct apus_reader *r;
 	struct order order;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, 7, (const char *const[]){"worker.mode", "spawned", NULL});
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
 		assert_int_equal(new_watcher(ro, rows[i][0], &rows[i][1], 2, &r), APUS_EFILTER);
@@ -389,7 +382,7 @@ static void a_key_must_be_a_value_of_the_member(void **state)
 }
 
 /* The lease of the frozen writer ends during the first wait, and has ended before the second. */
-static void a_wait_passes_over_a_writer_that_is_not_alive(void **state)
+static void a_wait_passes_over_a_writer_that_is_not_alive(void **)
 {
 	char domain[8];
 	const char *const settings[] = {"worker.mode", "spawned", "lease", "10min",
@@ -400,7 +393,6 @@ static void a_wait_passes_over_a_writer_that_is_not_alive(void **state)
 	struct apus_liveliness_status liveliness;
 	pid_t child;
 
-	(void)state;
 	snprintf(domain, sizeof(domain), "%d", 7 + 12 * ((int)getpid() % 11));
 	pair = (struct route_pair){.route = ROUTE_UDP};
 	child = fork();

@@ -63,9 +63,8 @@ static void run(enum route route, struct scene s)
 	route_close(&pair);
 }
 
-static void deletion_disposes(void **state)
+static void deletion_disposes(void **)
 {
-	(void)state;
 	for (enum route route = 0; route <= ROUTE_UDP; route++) {
 		run(route, (struct scene){"on", true, false, MANY, MANY});
 		run(route, (struct scene){"on", true, true, MANY, MANY - 1});
@@ -73,9 +72,8 @@ static void deletion_disposes(void **state)
 	}
 }
 
-static void it_needs_the_setting_and_autodispose(void **state)
+static void it_needs_the_setting_and_autodispose(void **)
 {
-	(void)state;
 	run(ROUTE_SAME, (struct scene){"off", true, false, 3, 0});
 	run(ROUTE_SAME, (struct scene){"on", false, false, 3, 0});
 }

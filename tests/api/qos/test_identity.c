@@ -24,14 +24,13 @@ static struct apus_sample_info next_info(const struct route_pair *p, struct apus
 	return info;
 }
 
-static void identities_arrive_on_every_route(void **state)
+static void identities_arrive_on_every_route(void **)
 {
 	static const uint8_t payload[] = {0, 1, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0};
 	const struct apus_write_options unknown = {.related = {other, APUS_SEQ_UNKNOWN}};
 	const struct apus_write_options known = {.related = {other, 7}, .has_source_time = true};
 	const struct tick tick = {1, 2};
 
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_sample_info info;
 		struct route_pair p;
@@ -72,14 +71,13 @@ static void identities_arrive_on_every_route(void **state)
 }
 
 /* Both parameters of the identity must fit beside the largest payload of a datagram. */
-static void identities_fit_beside_any_payload(void **state)
+static void identities_fit_beside_any_payload(void **)
 {
 	static const char *const settings[] = {"fragment.bytes", "1024", NULL};
 	static uint8_t payload[70000];
 	const struct apus_write_options options = {.related = {other, 7}};
 	static const uint32_t starts[] = {800, 1200, 63800};
 
-	(void)state;
 	for (int i = 0; i < 3; i++) {
 		struct route_pair p;
 		struct apus_writer *w;

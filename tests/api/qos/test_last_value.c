@@ -75,9 +75,8 @@ static void set_filter(struct apus_reader *r, const char *expression)
 	route_settle(&pair);
 }
 
-static void failover_shows_the_standby(void **state)
+static void failover_shows_the_standby(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_writer *owner, *standby;
 		struct apus_reader *r;
@@ -100,9 +99,8 @@ static void failover_shows_the_standby(void **state)
 	}
 }
 
-static void failover_shows_what_the_standby_has_disposed(void **state)
+static void failover_shows_what_the_standby_has_disposed(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_writer *owner, *standby, *third;
 		struct apus_sample_info info;
@@ -139,9 +137,8 @@ static void failover_shows_what_the_standby_has_disposed(void **state)
 
 /* The standby unregisters the keys 0 and 1, and disposes of them with that call or before it. A weaker writer has
  * the keys 2 and 3, which the standby ends in the same ways. */
-static void failover_shows_what_the_standby_has_unregistered(void **state)
+static void failover_shows_what_the_standby_has_unregistered(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_writer *owner, *standby, *third;
 		struct apus_sample_info info;
@@ -185,9 +182,8 @@ static void failover_shows_what_the_standby_has_unregistered(void **state)
 }
 
 /* A late reader may get the standby's dispose before the owner's sample, and no sample of the standby. */
-static void failover_shows_a_dispose_that_came_first(void **state)
+static void failover_shows_a_dispose_that_came_first(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_writer *owner, *standby;
 		struct apus_sample_info info;
@@ -220,7 +216,7 @@ static void failover_shows_a_dispose_that_came_first(void **state)
 	}
 }
 
-static void keys_that_both_writers_dispose_make_room(void **state)
+static void keys_that_both_writers_dispose_make_room(void **)
 {
 	struct apus_qos q = durable_qos();
 	struct apus_writer *owner, *standby;
@@ -228,7 +224,6 @@ static void keys_that_both_writers_dispose_make_room(void **state)
 	struct apus_reader *r;
 	struct tick tick;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, 87, NULL);
 	owner = writer_of(2);
 	standby = writer_of(1);
@@ -247,9 +242,8 @@ static void keys_that_both_writers_dispose_make_room(void **state)
 	route_close(&pair);
 }
 
-static void a_wider_filter_shows_what_now_passes(void **state)
+static void a_wider_filter_shows_what_now_passes(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_lost_status lost;
 		struct apus_writer *w;
@@ -275,9 +269,8 @@ static void a_wider_filter_shows_what_now_passes(void **state)
 	}
 }
 
-static void a_wider_filter_revives_no_disposed_instance(void **state)
+static void a_wider_filter_revives_no_disposed_instance(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_writer *owner, *standby;
 		struct apus_reader *r;
@@ -300,12 +293,11 @@ static void a_wider_filter_revives_no_disposed_instance(void **state)
 	}
 }
 
-static void keep_all_is_refused(void **state)
+static void keep_all_is_refused(void **)
 {
 	struct apus_qos q = durable_qos();
 	struct apus_reader *r;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, 87, NULL);
 	q.history = APUS_KEEP_ALL;
 	assert_int_equal(create_reader(q, NULL, &r), APUS_EINVAL);

@@ -49,9 +49,8 @@ static bool count_desks(const struct apus_endpoint_info *info, void *count)
 	return true;
 }
 
-static void last_values_go_with_a_watch_list_a_filter_and_data(void **state)
+static void last_values_go_with_a_watch_list_a_filter_and_data(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_reader_options o;
 		struct apus_writer *w;
@@ -80,9 +79,8 @@ static void last_values_go_with_a_watch_list_a_filter_and_data(void **state)
 	}
 }
 
-static void a_reader_never_blocks_from_its_creation(void **state)
+static void a_reader_never_blocks_from_its_creation(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_reader_options o;
 		struct apus_writer *w;
@@ -104,7 +102,7 @@ static void a_reader_never_blocks_from_its_creation(void **state)
 	}
 }
 
-static void the_size_says_which_options_a_program_knows(void **state)
+static void the_size_says_which_options_a_program_knows(void **)
 {
 	struct {
 		struct apus_reader_options known;
@@ -113,7 +111,6 @@ static void the_size_says_which_options_a_program_knows(void **state)
 	struct apus_reader *r;
 	struct apus_qos qos;
 
-	(void)state;
 	route_open(&pair, 0, 87, NULL);
 	o.known = reliable_reader(&qos);
 	assert_int_equal(apus_reader_new(pair.r, NULL, &r), APUS_EINVAL);
@@ -143,7 +140,7 @@ static void refuses(struct apus_reader_options o, int expected, const char *caus
 		fail_msg("no \"%s\" in: %s", cause, apus_last_error(expected));
 }
 
-static void a_wrong_option_has_the_same_cause_with_each_feature(void **state)
+static void a_wrong_option_has_the_same_cause_with_each_feature(void **)
 {
 	struct apus_member members[2] = {{"a", &apus_type_int32, 0, 0},
 					 {"b", &apus_type_int32, 0, 1}};
@@ -157,7 +154,6 @@ static void a_wrong_option_has_the_same_cause_with_each_feature(void **state)
 	const struct apus_start start = {0};
 	struct apus_qos qos;
 
-	(void)state;
 	route_open(&pair, 0, 87, NULL);
 	for (int features = 0; features < 4; features++) {
 		struct apus_reader_options good = reliable_reader(&qos), o;
@@ -180,7 +176,7 @@ static void a_wrong_option_has_the_same_cause_with_each_feature(void **state)
 	route_close(&pair);
 }
 
-static void options_that_exclude_each_other_are_refused(void **state)
+static void options_that_exclude_each_other_are_refused(void **)
 {
 	struct apus_guid nobody = {0};
 	const struct apus_writer_options private = {.size = sizeof(private),
@@ -193,7 +189,6 @@ static void options_that_exclude_each_other_are_refused(void **state)
 	struct apus_writer *w;
 	struct apus_qos qos;
 
-	(void)state;
 	route_open(&pair, 0, 87, NULL);
 	assert_int_equal(apus_writer_new(pair.w, &private, &w), APUS_EINVAL);
 	nobody.bytes[15] = 0xc7; /* a built-in reader */
@@ -228,13 +223,12 @@ static void ignore(void *user, const struct apus_raw_sample *sample)
 	(void)user, (void)sample;
 }
 
-static void a_raw_reader_names_the_option_that_it_refuses(void **state)
+static void a_raw_reader_names_the_option_that_it_refuses(void **)
 {
 	struct apus_raw_reader *raw;
 	struct apus_qos qos;
 	struct apus_reader_options o = reliable_reader(&qos);
 
-	(void)state;
 	route_open(&pair, 0, 87, NULL);
 	o.filter_class = "Mine";
 	o.filter_expression = "anything";
@@ -245,13 +239,12 @@ static void a_raw_reader_names_the_option_that_it_refuses(void **state)
 	route_close(&pair);
 }
 
-static void count_sample(void *count, const struct apus_raw_sample *sample)
+static void count_sample(void *count, const struct apus_raw_sample *)
 {
-	(void)sample;
 	++*(int *)count;
 }
 
-static void a_sole_reader_gets_what_others_do_not(void **state)
+static void a_sole_reader_gets_what_others_do_not(void **)
 {
 	struct apus_qos qos;
 	struct apus_reader_options o = {sizeof(o), "T", &tick_types[1], .qos = &qos,
@@ -263,7 +256,6 @@ static void a_sole_reader_gets_what_others_do_not(void **state)
 	struct apus_guid guid;
 	int count = 0;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, 87, NULL);
 	apus_qos_writer_default(&qos);
 	qos.history = APUS_KEEP_ALL;

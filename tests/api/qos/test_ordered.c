@@ -148,28 +148,24 @@ static void run_burst(struct setup setup)
 	}
 }
 
-static void a_burst_keeps_its_order(void **state)
+static void a_burst_keeps_its_order(void **)
 {
-	(void)state;
 	run_burst((struct setup){0});
 }
 
-static void filtered_and_quiet_writers_hold_nothing_up(void **state)
+static void filtered_and_quiet_writers_hold_nothing_up(void **)
 {
-	(void)state;
 	run_burst((struct setup){.is_filtered = true});
 }
 
-static void full_histories_do_not_deadlock(void **state)
+static void full_histories_do_not_deadlock(void **)
 {
-	(void)state;
 	run_burst((struct setup){.max_samples = 1});
 	run_burst((struct setup){.max_samples = 5, .is_filtered = true});
 }
 
-static void later_samples_wait_for_a_batch(void **state)
+static void later_samples_wait_for_a_batch(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct group g;
 
@@ -187,9 +183,8 @@ static void later_samples_wait_for_a_batch(void **state)
 	}
 }
 
-static void a_full_writer_does_not_wait_for_a_suspended_one(void **state)
+static void a_full_writer_does_not_wait_for_a_suspended_one(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct group g;
 
@@ -204,9 +199,8 @@ static void a_full_writer_does_not_wait_for_a_suspended_one(void **state)
 	}
 }
 
-static void a_departed_writer_holds_nothing_up(void **state)
+static void a_departed_writer_holds_nothing_up(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct group g;
 
@@ -223,9 +217,8 @@ static void a_departed_writer_holds_nothing_up(void **state)
 	}
 }
 
-static void coherent_sets_pass_the_merge(void **state)
+static void coherent_sets_pass_the_merge(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct group g;
 
@@ -262,9 +255,8 @@ static void take_whole_sets(struct group *g)
 }
 
 /* Each subset of the writers takes part in some set, so different sets wait at different readers. */
-static void a_backlog_of_sets_arrives_whole(void **state)
+static void a_backlog_of_sets_arrives_whole(void **)
 {
-	(void)state;
 	for (int run = 0; run < 2 * ROUTES; run++) {
 		const int64_t end = route_now() + 60 * SEC;
 		struct group g;
@@ -301,9 +293,8 @@ static void write_many_sets(struct group *g)
 	}
 }
 
-static void slow_readers_miss_no_end_of_a_set(void **state)
+static void slow_readers_miss_no_end_of_a_set(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct group g;
 
@@ -315,9 +306,8 @@ static void slow_readers_miss_no_end_of_a_set(void **state)
 }
 
 /* The quiet writer's declared history has no room for its ends. */
-static void forgotten_ends_hold_no_set_up(void **state)
+static void forgotten_ends_hold_no_set_up(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct group g;
 
@@ -376,9 +366,8 @@ static int32_t next_x(struct apus_reader *reader, enum call call, const struct a
 	return shape.x;
 }
 
-static void a_replaced_sample_leaves_its_place_empty(void **state)
+static void a_replaced_sample_leaves_its_place_empty(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++)
 		for (enum call call = 0; call < CALLS; call++) {
 			struct apus_reader *list[3];
@@ -394,13 +383,12 @@ static void a_replaced_sample_leaves_its_place_empty(void **state)
 		}
 }
 
-static void only_takes_that_follow_the_list_keep_its_places(void **state)
+static void only_takes_that_follow_the_list_keep_its_places(void **)
 {
 	const struct apus_select alive = {.instance_states = APUS_STATE_ALIVE};
 	struct apus_reader *list[3];
 	struct group g;
 
-	(void)state;
 	list_and_replace(&g, ROUTE_SAME, list);
 	assert_int_equal(next_x(list[0], TAKE_NEXT, &alive), 3);
 	route_close(&g.route);

@@ -60,9 +60,8 @@ static int join(void **state)
 	return 0;
 }
 
-static int leave(void **state)
+static int leave(void **)
 {
-	(void)state;
 	return apus_participant_destroy(participant);
 }
 
@@ -84,12 +83,11 @@ static struct apus_qos qos_of(struct apus_writer *writer)
 	return qos;
 }
 
-static void a_profile_inherits_for_each_side(void **state)
+static void a_profile_inherits_for_each_side(void **)
 {
 	struct apus_qos_names names;
 	struct apus_qos qos;
 
-	(void)state;
 	for (int is_writer = 0; is_writer < 2; is_writer++) {
 		assert_int_equal(apus_qos_from_profile(participant, "orders", is_writer, &qos), 0);
 		assert_int_equal(qos.reliability, APUS_RELIABLE);
@@ -109,12 +107,11 @@ static void a_profile_inherits_for_each_side(void **state)
 	assert_non_null(strstr(apus_last_error(APUS_ENOENT), "has no [profile order]"));
 }
 
-static void a_default_yields_to_the_program(void **state)
+static void a_default_yields_to_the_program(void **)
 {
 	struct apus_writer *writer = writer_of("Plain", NULL);
 	struct apus_qos qos;
 
-	(void)state;
 	apus_qos_writer_default(&qos);
 	assert_int_equal(qos_of(writer_of("Plain", &qos)).depth, 1);
 	assert_int_equal(qos_of(writer).depth, 5);
@@ -124,12 +121,11 @@ static void a_default_yields_to_the_program(void **state)
 		assert_int_equal(apus_write(writer, &(struct tick){id}), id < 3 ? 0 : APUS_ELIMIT);
 }
 
-static void an_override_wins_and_stays(void **state)
+static void an_override_wins_and_stays(void **)
 {
 	struct apus_writer *writer;
 	struct apus_qos qos;
 
-	(void)state;
 	apus_qos_writer_default(&qos);
 	qos.ownership = APUS_EXCLUSIVE;
 	writer = writer_of("Orders_1", &qos);
@@ -149,7 +145,7 @@ static void an_override_wins_and_stays(void **state)
 	assert_int_equal(times_logged("\"rt/scan\": the profile strict"), 40);
 }
 
-static void rules_come_before_the_checks_of_options(void **state)
+static void rules_come_before_the_checks_of_options(void **)
 {
 	struct apus_reader_options o = {sizeof(o), "Stored", &tick_types[1],
 					.resume = &(struct apus_start){0}};
@@ -159,7 +155,6 @@ static void rules_come_before_the_checks_of_options(void **state)
 	struct apus_reader *reader;
 	struct apus_qos qos;
 
-	(void)state;
 	assert_int_equal(apus_reader_new(participant, &o, &reader), 0);
 	apus_qos_reader_default(&qos);
 	assert_int_equal(apus_reader_set_qos(reader, &qos, NULL), 0);
@@ -178,7 +173,7 @@ static void ignore(void *user, const struct apus_raw_sample *sample)
 	(void)user, (void)sample;
 }
 
-static void own_endpoints_keep_their_qos(void **state)
+static void own_endpoints_keep_their_qos(void **)
 {
 	const struct apus_endpoint_options fed = {"Orders", &tick_types[1]};
 	const struct apus_reader_options o = {sizeof(o), "Orders", &tick_types[1],
@@ -186,7 +181,6 @@ static void own_endpoints_keep_their_qos(void **state)
 	struct apus_raw_reader *reader;
 	struct apus_writer *feed;
 
-	(void)state;
 	assert_int_equal(qos_of(writer_of(APUS_ROS_GRAPH_TOPIC, NULL)).depth, 1);
 	assert_int_equal(apus_feed_new(participant, &fed, &(struct apus_guid){{1}},
 				       (struct apus_bytes){0}, &feed),
@@ -198,13 +192,12 @@ static void own_endpoints_keep_their_qos(void **state)
 	assert_int_equal(times_logged("the profile"), 0);
 }
 
-static void orders_keep_their_qos(void **state)
+static void orders_keep_their_qos(void **)
 {
-	(void)state;
 	assert_int_equal(qos_of(writer_of("Orders", NULL)).strength, 0);
 }
 
-static void a_bad_file_names_its_line_and_changes_nothing(void **state)
+static void a_bad_file_names_its_line_and_changes_nothing(void **)
 {
 	static const char *const cases[][2] = {
 		{"[profile a]\nreliabilty = reliable",
@@ -227,7 +220,6 @@ static void a_bad_file_names_its_line_and_changes_nothing(void **state)
 	struct apus_config *config = apus_config_create();
 	const struct apus_profiles *before;
 
-	(void)state;
 	assert_int_equal(load(config, file), 0);
 	before = apus_config_profiles(config);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

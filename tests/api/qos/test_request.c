@@ -89,12 +89,11 @@ static void *run_client(void *argument)
 }
 
 /* The idle requester has room for four replies, and is sent none of the 1,200. */
-static void many_clients_and_an_idle_one(void **state)
+static void many_clients_and_an_idle_one(void **)
 {
 	struct service small = service;
 	struct apus_qos qos;
 
-	(void)state;
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
 	qos.history = APUS_KEEP_ALL;
@@ -139,9 +138,8 @@ static void many_clients_and_an_idle_one(void **state)
 	}
 }
 
-static void replies_are_received_in_any_order(void **state)
+static void replies_are_received_in_any_order(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_requester *rq;
 		struct apus_replier *rp;
@@ -232,7 +230,7 @@ static void open_requests_keep_their_age_and_replies_their_order(void **)
 	route_close(&p);
 }
 
-static void late_and_repeated_replies_are_discarded(void **state)
+static void late_and_repeated_replies_are_discarded(void **)
 {
 	struct apus_requester *rq;
 	struct apus_request_id id;
@@ -240,7 +238,6 @@ static void late_and_repeated_replies_are_discarded(void **state)
 	struct route_pair p;
 	struct tick tick;
 
-	(void)state;
 	route_open(&p, ROUTE_UDP, DOMAIN, spawned);
 	rq = make_requester(&p, service);
 	assert_int_equal(apus_requester_call(rq, &(struct tick){0}, &tick, MSEC), APUS_ETIMEDOUT);
@@ -305,9 +302,8 @@ static void reply_before_the_match(enum route route)
 	route_close(&p);
 }
 
-static void a_reply_waits_for_its_reader(void **state)
+static void a_reply_waits_for_its_reader(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++)
 		reply_before_the_match(route);
 }
@@ -368,21 +364,19 @@ static void serve_beside_stuck_client(enum route route, uint32_t max_samples)
 	route_close(&p);
 }
 
-static void a_stuck_client_fills_only_its_share(void **state)
+static void a_stuck_client_fills_only_its_share(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		serve_beside_stuck_client(route, 0);
 		serve_beside_stuck_client(route, 256);
 	}
 }
 
-static void a_stuck_server_delays_no_call(void **state)
+static void a_stuck_server_delays_no_call(void **)
 {
 	const struct apus_qos few = keeping(4, false);
 	struct service small = service;
 
-	(void)state;
 	small.request_qos = &few;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_replier *stuck, *rp;
@@ -413,9 +407,8 @@ static void record(void *recorder, const struct apus_raw_sample *sample)
 	((struct recorder *)recorder)->count += sample->payload != NULL;
 }
 
-static bool has_room(void *recorder, uint32_t payload_bytes)
+static bool has_room(void *recorder, uint32_t)
 {
-	(void)payload_bytes;
 	return !((struct recorder *)recorder)->is_full;
 }
 
@@ -432,13 +425,12 @@ static uint64_t await_replies(struct apus_raw_reader *raw, struct recorder *reco
 	return losses.lost;
 }
 
-static void a_recorder_gets_or_counts_each_reply(void **state)
+static void a_recorder_gets_or_counts_each_reply(void **)
 {
 	struct apus_qos qos;
 	const struct apus_reader_options options = {sizeof(options), "Double_Reply", &tick_types[0],
 						    .qos = &qos, .is_recorder = 1};
 
-	(void)state;
 	apus_qos_reader_default(&qos);
 	qos.reliability = APUS_RELIABLE;
 	for (enum route route = 0; route < ROUTE_WORKERS; route++) {
@@ -479,7 +471,7 @@ static void a_recorder_gets_or_counts_each_reply(void **state)
 	}
 }
 
-static void repliers_divide_the_keys_by_watch_lists(void **state)
+static void repliers_divide_the_keys_by_watch_lists(void **)
 {
 	static const char *const keys[] = {"0", "1"};
 	struct apus_writer_options out = {.size = sizeof(out), .type = &tick_types[0]};
@@ -491,7 +483,6 @@ static void repliers_divide_the_keys_by_watch_lists(void **state)
 	struct route_pair p;
 	struct tick tick;
 
-	(void)state;
 	route_open(&p, ROUTE_SAME, DOMAIN, spawned);
 	assert_int_equal(apus_requester_new(p.r, "Double", &out, &in, 2, &rq), 0);
 	in.watch = &watch;

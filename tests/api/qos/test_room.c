@@ -85,9 +85,8 @@ static void take_until(struct fixture *f, uint32_t total, uint32_t at_once)
 	}
 }
 
-static void test_each_writer_gets_a_share(void **state)
+static void test_each_writer_gets_a_share(void **)
 {
-	(void)state;
 	for (int run = 0; run < 3 * 4; run++) {
 		const enum route route = (enum route[]){ROUTE_SAME, ROUTE_SHM, ROUTE_UDP}[run / 4];
 		const uint32_t at_once = run & 1 ? PLACES : 1;
@@ -105,7 +104,7 @@ static void test_each_writer_gets_a_share(void **state)
 
 /* The writer on the network stops polling, so it fills none of the room that it is promised. No take follows
  * that would let the writer in shared memory go on. */
-static void test_an_unused_promise_lapses(void **state)
+static void test_an_unused_promise_lapses(void **)
 {
 	const int64_t end = route_now() + 30 * SEC;
 	const struct apus_writer_options o = {sizeof(o), "Room", &mark_type};
@@ -115,7 +114,6 @@ static void test_an_unused_promise_lapses(void **state)
 	struct fixture f;
 	int count;
 
-	(void)state;
 	begin(&f, ROUTE_SHM, false);
 	far.w = route_participant(&far, DOMAIN, NULL);
 	far.r = f.p.r;

@@ -66,7 +66,7 @@ static struct apus_bytes part(uint32_t from, uint32_t bytes)
 	return (struct apus_bytes){.data = pattern + from, .bytes = bytes};
 }
 
-static void endpoints_announce_their_data(void **state)
+static void endpoints_announce_their_data(void **)
 {
 	const struct apus_endpoint_data first = {part(0, 3), part(1, 5), part(2, 4)};
 	const struct apus_endpoint_data largest = {part(0, 4096), part(1, 4096), part(2, 4096)};
@@ -80,7 +80,6 @@ static void endpoints_announce_their_data(void **state)
 	struct apus_reader *r;
 	struct apus_qos qos;
 
-	(void)state;
 	route_open(&p, ROUTE_UDP, DOMAIN, NULL);
 	wo.data = &too_large;
 	assert_int_equal(apus_writer_new(p.w, &wo, &w), APUS_ELIMIT);
@@ -109,14 +108,13 @@ static void endpoints_announce_their_data(void **state)
 	route_close(&p);
 }
 
-static void participants_announce_their_data(void **state)
+static void participants_announce_their_data(void **)
 {
 	static const char *const settings[] = {"participant.user_data", "enclave=/;", NULL};
 	const struct apus_endpoint_data text = {.user_data = {.data = "enclave=/;", .bytes = 10}};
 	const struct apus_endpoint_data binary = {.user_data = part(0, 512)};
 	struct route_pair p;
 
-	(void)state;
 	route_open(&p, ROUTE_UDP, DOMAIN, settings);
 	assert_int_equal(await_data(p.r, apus_participant_guid(p.w), text), 0);
 	assert_int_equal(apus_participant_set_user_data(p.w, pattern, 513), APUS_ELIMIT);
@@ -126,12 +124,11 @@ static void participants_announce_their_data(void **state)
 	route_close(&p);
 }
 
-static void a_configuration_takes_any_bytes(void **state)
+static void a_configuration_takes_any_bytes(void **)
 {
 	struct apus_config *config = apus_config_create();
 	struct apus_participant *p;
 
-	(void)state;
 	assert_int_equal(apus_config_set(config, "interfaces", "lo", NULL, 0), 0);
 	assert_int_equal(apus_config_set(config, "domain.tag", "alone", NULL, 0), 0);
 	assert_int_equal(apus_config_set(config, "participant.user_data", "text", NULL, 0), 0);
@@ -144,14 +141,12 @@ static void a_configuration_takes_any_bytes(void **state)
 	apus_config_destroy(config);
 }
 
-static bool count_visit(const struct apus_participant_info *info, void *user)
+static bool count_visit(const struct apus_participant_info *, void *)
 {
-	(void)info;
-	(void)user;
 	return true;
 }
 
-static void a_domain_tag_separates_participants(void **state)
+static void a_domain_tag_separates_participants(void **)
 {
 	static const char *const red[] = {"domain.tag", "red", NULL};
 	static const char *const blue[] = {"domain.tag", "blue", NULL};
@@ -161,7 +156,6 @@ static void a_domain_tag_separates_participants(void **state)
 	struct expectation seen = {0};
 	struct apus_graph_watch *watch;
 
-	(void)state;
 	route_open(&p, ROUTE_UDP, DOMAIN, red);
 	route_match(&p, tick_writer(&p, "tag", false), 1, tick_reader(&p, "tag", false, 1), 1);
 	route_settle(&p);

@@ -326,12 +326,11 @@ static void step(void)
 	}
 }
 
-static void scenarios_hold(void **state)
+static void scenarios_hold(void **)
 {
 	static const char *const settings[] = {"fragment.bytes", "1200", "heartbeat.period", "5ms",
 					       NULL};
 
-	(void)state;
 	for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
 		memset(&s, 0, sizeof(s));
 		s.seed = s.random = seed;

@@ -252,11 +252,10 @@ static uint64_t stored_count(const struct apus_reader *reader)
 	return *reader->dp->inbox.history.stamp - 1;
 }
 
-static void both_paths_give_the_same(void **state)
+static void both_paths_give_the_same(void **)
 {
 	uint64_t counts[2] = {0, 0};
 
-	(void)state;
 	for (unsigned number = first_seed; number < first_seed + SEEDS; number++) {
 		seed = number;
 		print_message("seed %u\n", number);

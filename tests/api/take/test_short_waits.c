@@ -30,11 +30,10 @@ static int count_spins(struct apus_dp_spin *spin, int count, int64_t wait_ns, bo
 	return spins;
 }
 
-static void the_rule_follows_the_recent_waits(void **state)
+static void the_rule_follows_the_recent_waits(void **)
 {
 	struct apus_dp_spin spin = {0};
 
-	(void)state;
 	assert_int_equal(count_spins(&spin, 1000, MSEC, true), 0);
 	assert_int_equal(count_spins(&spin, 1000, 1000, true), 999);
 	assert_int_equal(count_spins(&spin, 1000, MSEC, true), 1);
@@ -135,9 +134,8 @@ static void exchange(const char *mode, bool has_waitset)
 	route_close(&p);
 }
 
-static void no_wait_misses_its_sample(void **state)
+static void no_wait_misses_its_sample(void **)
 {
-	(void)state;
 	for (int has_waitset = 0; has_waitset < 2; has_waitset++) {
 		exchange("spawned", has_waitset);
 		exchange("driven", has_waitset);
@@ -145,14 +143,13 @@ static void no_wait_misses_its_sample(void **state)
 }
 
 /* An acknowledgement shows that the worker's thread has received a sample that no call has looked for. */
-static void the_thread_receives_after_a_spin_and_after_takes(void **state)
+static void the_thread_receives_after_a_spin_and_after_takes(void **)
 {
 	struct apus_writer *w;
 	struct apus_reader *r;
 	struct route_pair p;
 	struct tick tick = {0};
 
-	(void)state;
 	route_open(&p, ROUTE_SHM, 9, (const char *const[]){"worker.mode", "spawned", NULL});
 	w = tick_writer(&p, "Alone", false);
 	r = tick_reader(&p, "Alone", false, 0);

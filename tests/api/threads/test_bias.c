@@ -63,10 +63,8 @@ static bool is_locked(const uint8_t *code)
 	       (code[0] == 0x0f && code[1] == 0xae && code[2] == 0xf0);
 }
 
-static void on_step(int signal, siginfo_t *info, void *context)
+static void on_step(int, siginfo_t *info, void *)
 {
-	(void)signal;
-	(void)context;
 	steps++;
 	locked += is_locked(info->si_addr);
 }
@@ -87,9 +85,8 @@ static int step_through(void)
 	return locked;
 }
 
-static void the_driving_thread_uses_no_locked_instruction(void **state)
+static void the_driving_thread_uses_no_locked_instruction(void **)
 {
-	(void)state;
 	assert_int_equal(
 		sigaction(SIGTRAP,
 			  &(struct sigaction){.sa_sigaction = on_step, .sa_flags = SA_SIGINFO},
@@ -121,9 +118,8 @@ static uint64_t count_revocations(void)
 	return apus_counter_get(writer->worker->turn.lock.revocations);
 }
 
-static void the_control_thread_waits_for_a_busy_owner(void **state)
+static void the_control_thread_waits_for_a_busy_owner(void **)
 {
-	(void)state;
 	for (enum route route = ROUTE_SHM; route <= ROUTE_UDP; route += ROUTE_UDP) {
 		uint64_t before, pauses = 0;
 

@@ -69,13 +69,12 @@ static void *run_cancelled(void *shm)
 	return state == PTHREAD_CANCEL_ENABLE ? shm : NULL;
 }
 
-static void calls_that_do_not_wait_run_to_their_end(void **state)
+static void calls_that_do_not_wait_run_to_their_end(void **)
 {
 	static char modes[][5] = {"auto", "off"};
 	pthread_t thread;
 	void *result;
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		assert_int_equal(pthread_create(&thread, NULL, run_cancelled, modes[i]), 0);
 		pthread_join(thread, &result);
@@ -92,12 +91,11 @@ static void *wait_for_data(void *set)
 	return NULL;
 }
 
-static void handles_work_after_a_cancelled_wait(void **state)
+static void handles_work_after_a_cancelled_wait(void **)
 {
 	pthread_t thread;
 	void *result;
 
-	(void)state;
 #ifdef __SANITIZE_THREAD__
 	skip(); /* ThreadSanitizer ignores the atomics of a thread that is cancelled in ppoll() */
 #endif

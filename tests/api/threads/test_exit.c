@@ -27,9 +27,8 @@ static void *write_for_ever(void *unused)
 	return unused;
 }
 
-static void exit_at_once(int number)
+static void exit_at_once(int)
 {
-	(void)number;
 	exit(0); /* NOLINT: the test is about this call */
 }
 
@@ -63,9 +62,8 @@ static void congest_paths(void)
 	apus_dp_worker_end_turn(own.writer->worker);
 }
 
-static int refuse_all(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int count)
+static int refuse_all(struct apus_dp_queue *q, const struct apus_dp_tx *, int count)
 {
-	(void)tx;
 	q->refused_count = count;
 	return 0;
 }
@@ -311,33 +309,29 @@ static const char *run(const char *mode, const char *linger, const char *end, in
 	return text_of(errors);
 }
 
-static void exit_waits_for_acknowledgements(void **state)
+static void exit_waits_for_acknowledgements(void **)
 {
-	(void)state;
 	assert_null(strstr(run("spawned", "inf", "return", BURST), "exits"));
 	assert_null(strstr(run("driven", "inf", "return", BURST), "exits"));
 }
 
-static void exit_does_not_wait_for_later_samples(void **state)
+static void exit_does_not_wait_for_later_samples(void **)
 {
-	(void)state;
 	assert_null(strstr(run("spawned", "inf", "thread", BURST), "exits"));
 }
 
-static void exit_does_not_wait_for_its_own_readers(void **state)
+static void exit_does_not_wait_for_its_own_readers(void **)
 {
-	(void)state;
 	assert_null(strstr(run("spawned", "inf", "local", BURST), "exits"));
 }
 
 /* The match has no shared memory before the write, and the reader's control thread is slow to map it. */
-static void exit_waits_for_the_reader_of_an_idle_match(void **state)
+static void exit_waits_for_the_reader_of_an_idle_match(void **)
 {
 	struct pair p;
 	const pid_t child = start(&p, "spawned", "0ns", "idle", stderr);
 	int status;
 
-	(void)state;
 	assert_int_equal(waitpid(child, &status, WUNTRACED), child);
 	assert_true(WIFSTOPPED(status));
 	pthread_mutex_lock(&p.route.r->lock);
@@ -384,35 +378,31 @@ static const char *run_flush(const char *mode, const char *linger, const char *e
 
 #define FLUSH_WARNING "warning: writer \"Exit\": a flush has left samples"
 
-static void a_flush_waits_for_the_window(void **state)
+static void a_flush_waits_for_the_window(void **)
 {
-	(void)state;
 	assert_null(
 		strstr(run_flush("spawned", "inf", "flush", STALL_BRIEF, WINDOW_BURST), "flush"));
 	assert_null(
 		strstr(run_flush("driven", "inf", "flush", STALL_BRIEF, WINDOW_BURST), "flush"));
 }
 
-static void a_flush_waits_for_a_slow_path(void **state)
+static void a_flush_waits_for_a_slow_path(void **)
 {
 	const char *const ends[] = {"congested flush", "limited flush"};
 
-	(void)state;
 	for (int i = 0; i < 4; i++)
 		assert_null(strstr(run_flush(i / 2 ? "driven" : "spawned", "inf", ends[i % 2],
 					     STALL_BRIEF, WINDOW_BURST),
 				   "flush"));
 }
 
-static void a_flush_waits_for_the_reader_of_an_idle_match(void **state)
+static void a_flush_waits_for_the_reader_of_an_idle_match(void **)
 {
-	(void)state;
 	assert_null(strstr(run_flush("spawned", "inf", "idle flush", STALL_BRIEF, 1), "flush"));
 }
 
-static void a_flush_gives_up_on_a_frozen_reader_and_warns(void **state)
+static void a_flush_gives_up_on_a_frozen_reader_and_warns(void **)
 {
-	(void)state;
 	assert_non_null(
 		strstr(run_flush("spawned", "500ms", "flush", STALL_TO_THE_END, 0), FLUSH_WARNING));
 	assert_non_null(strstr(run_flush("spawned", "500ms", "idle flush", STALL_TO_THE_END, 0),
@@ -422,9 +412,8 @@ static void a_flush_gives_up_on_a_frozen_reader_and_warns(void **state)
 }
 
 /* The reader answers, and takes nothing before the job has ended. */
-static void a_flush_gives_up_on_a_full_reader(void **state)
+static void a_flush_gives_up_on_a_full_reader(void **)
 {
-	(void)state;
 	assert_non_null(
 		strstr(run_flush("spawned", "500ms", "full flush", STALL_NONE, 0), FLUSH_WARNING));
 }
@@ -459,26 +448,23 @@ static unsigned flush_each_write(enum route route, bool never_blocks)
 	return warnings;
 }
 
-static void flushes_without_a_time_limit_give_up_on_a_full_reader(void **state)
+static void flushes_without_a_time_limit_give_up_on_a_full_reader(void **)
 {
-	(void)state;
 	assert_int_equal(flush_each_write(ROUTE_UDP, false), 1 << APUS_DP_FLUSH);
 }
 
-static void a_flush_never_waits_for_a_reader_that_never_blocks(void **state)
+static void a_flush_never_waits_for_a_reader_that_never_blocks(void **)
 {
-	(void)state;
 	assert_int_equal(flush_each_write(ROUTE_UDP, true), 0);
 	assert_int_equal(flush_each_write(ROUTE_SHM, true), 0);
 }
 
 /* The reader answers only between the flushes. Each of them would sleep 50 times if it waited for room. */
-static void flushes_seldom_wait_for_a_reader_that_their_thread_drives(void **state)
+static void flushes_seldom_wait_for_a_reader_that_their_thread_drives(void **)
 {
 	struct pair p;
 	long sleeps = 0;
 
-	(void)state;
 	pair_open(&p, ROUTE_UDP, NULL);
 	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
 	p.qos.max_samples = BURST;
@@ -502,12 +488,11 @@ static void flushes_seldom_wait_for_a_reader_that_their_thread_drives(void **sta
 }
 
 /* The sample counts as sent, although its datagram is still in the queue's backlog. */
-static void a_flush_waits_for_a_full_socket_and_warns(void **state)
+static void a_flush_waits_for_a_full_socket_and_warns(void **)
 {
 	const struct apus_dp_queue_ops *real;
 	struct pair p;
 
-	(void)state;
 	pair_open(&p, ROUTE_UDP, (const char *const[]){"worker.mode", "spawned", NULL});
 	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
 	assert_int_equal(pair_new_writer(&p, &p.writer), 0);
@@ -562,59 +547,51 @@ static void flush_for_an_unresponsive_reader(bool has_returned)
 	route_close(&p.route);
 }
 
-static void a_flush_warns_of_samples_for_an_unresponsive_reader(void **state)
+static void a_flush_warns_of_samples_for_an_unresponsive_reader(void **)
 {
-	(void)state;
 	flush_for_an_unresponsive_reader(false);
 }
 
-static void a_flush_warns_of_samples_that_a_reader_has_yet_to_request(void **state)
+static void a_flush_warns_of_samples_that_a_reader_has_yet_to_request(void **)
 {
-	(void)state;
 	flush_for_an_unresponsive_reader(true);
 }
 
-static void exit_warns_of_best_effort_samples_behind_a_full_socket(void **state)
+static void exit_warns_of_best_effort_samples_behind_a_full_socket(void **)
 {
-	(void)state;
 	assert_non_null(strstr(run("spawned", "500ms", "best effort", 0),
 			       "warning: writer \"Exit\": the process exits while best-effort"));
 }
 
-static void exit_waits_for_a_socket_that_refuses_its_last_batch(void **state)
+static void exit_waits_for_a_socket_that_refuses_its_last_batch(void **)
 {
-	(void)state;
 	assert_null(strstr(run("spawned", "inf", "best effort, brief, batched", 1), "exits"));
 }
 
-static void a_deletion_waits_for_a_full_socket_or_warns(void **state)
+static void a_deletion_waits_for_a_full_socket_or_warns(void **)
 {
-	(void)state;
 	assert_null(strstr(run("spawned", "inf", "best effort, brief, deleted", 1), "deleted"));
 	assert_null(strstr(run("driven", "inf", "best effort, brief, deleted", 1), "deleted"));
 	assert_non_null(strstr(run("spawned", "100ms", "best effort, deleted", 0),
 			       "warning: writer \"Exit\" is deleted while best-effort"));
 }
 
-static void endings_wait_for_a_socket_that_refuses_late(void **state)
+static void endings_wait_for_a_socket_that_refuses_late(void **)
 {
-	(void)state;
 	assert_null(strstr(run("spawned", "inf", "best effort, late, brief", 1), "exits"));
 	assert_non_null(strstr(run("spawned", "100ms", "best effort, late, deleted", 0),
 			       "warning: writer \"Exit\" is deleted while best-effort"));
 }
 
-static void a_quiet_writer_is_deleted_beside_a_busy_one(void **state)
+static void a_quiet_writer_is_deleted_beside_a_busy_one(void **)
 {
-	(void)state;
 	assert_null(strstr(run("spawned", "500ms", "best effort, sibling, deleted", 1), "deleted"));
 }
 
-static void endings_warn_of_the_frozen_reader_of_an_idle_match(void **state)
+static void endings_warn_of_the_frozen_reader_of_an_idle_match(void **)
 {
 	const char *const ends[] = {"idle, best effort", "idle, best effort, deleted"};
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		assert_non_null(strstr(run_flush("spawned", "inf", ends[i], STALL_TO_THE_END, 0),
 				       "a reader on this host has not answered"));
@@ -623,16 +600,14 @@ static void endings_warn_of_the_frozen_reader_of_an_idle_match(void **state)
 	}
 }
 
-static void exit_gives_up_and_warns(void **state)
+static void exit_gives_up_and_warns(void **)
 {
-	(void)state;
 	assert_non_null(strstr(run("spawned", "500ms", "return", 0),
 			       "warning: writer \"Exit\": the process exits with up to"));
 }
 
-static void exit_inside_a_call_warns(void **state)
+static void exit_inside_a_call_warns(void **)
 {
-	(void)state;
 	assert_non_null(strstr(run("spawned", "inf", "signal", 0), "exits inside another call"));
 }
 

@@ -40,20 +40,18 @@ static void *write_image(void *unused)
 	return unused;
 }
 
-static void encode_beside_state(const struct apus_encoder *encoder, void *payload_out)
+static void encode_beside_state(const struct apus_encoder *, void *payload_out)
 {
-	(void)encoder;
 	assert_false(apus_biased_lock_is_held(&camera->worker->turn.lock));
 	assert_int_equal(pthread_create(&other, NULL, write_state, NULL), 0);
 	assert_int_equal(pthread_join(other, NULL), 0);
 	put_image(payload_out);
 }
 
-static void encode_beside_image(const struct apus_encoder *encoder, void *payload_out)
+static void encode_beside_image(const struct apus_encoder *, void *payload_out)
 {
 	const int64_t end = route_now() + PATIENCE_NS;
 
-	(void)encoder;
 	assert_int_equal(pthread_create(&other, NULL, write_image, NULL), 0);
 	while (!apus_lock_waiters(&camera->fill_lock) && route_now() < end)
 		usleep(200);
@@ -67,9 +65,8 @@ static void *write_thumbnail(void *unused)
 	return unused;
 }
 
-static void encode_beside_thumbnail(const struct apus_encoder *encoder, void *payload_out)
+static void encode_beside_thumbnail(const struct apus_encoder *, void *payload_out)
 {
-	(void)encoder;
 	assert_int_equal(pthread_create(&other, NULL, write_thumbnail, NULL), 0);
 	assert_int_equal(pthread_join(other, NULL), 0);
 	put_image(payload_out);
@@ -93,11 +90,10 @@ static void open_camera(bool declares_limits)
 	other_result = -1;
 }
 
-static void another_writer_goes_on(void **unused)
+static void another_writer_goes_on(void **)
 {
 	const struct apus_encoder encoder = {IMAGE_BYTES, encode_beside_state};
 
-	(void)unused;
 	for (int declares_limits = 0; declares_limits < 2; declares_limits++) {
 		open_camera(declares_limits);
 		assert_int_equal(apus_write_encoded(camera, &encoder, NULL), 1);
@@ -107,11 +103,10 @@ static void another_writer_goes_on(void **unused)
 	}
 }
 
-static void a_second_image_waits_for_the_spare_slot(void **unused)
+static void a_second_image_waits_for_the_spare_slot(void **)
 {
 	const struct apus_encoder encoder = {IMAGE_BYTES, encode_beside_image};
 
-	(void)unused;
 	open_camera(true);
 	write_image(NULL);
 	assert_int_equal(apus_write_encoded(camera, &encoder, NULL), 2);
@@ -120,7 +115,7 @@ static void a_second_image_waits_for_the_spare_slot(void **unused)
 	route_close(&state.route);
 }
 
-static void an_overtaken_image_is_not_older(void **unused)
+static void an_overtaken_image_is_not_older(void **)
 {
 	const struct apus_encoder encoder = {IMAGE_BYTES, encode_beside_thumbnail};
 	struct apus_qos qos;
@@ -128,7 +123,6 @@ static void an_overtaken_image_is_not_older(void **unused)
 	struct apus_reader *reader;
 	struct apus_sample sample;
 
-	(void)unused;
 	open_camera(false);
 	apus_qos_reader_default(&qos);
 	qos.destination_order = APUS_BY_SOURCE;

@@ -60,13 +60,12 @@ static void read_burst(const struct pair *p)
 	}
 }
 
-static void held_samples_leave_by_themselves(void **state)
+static void held_samples_leave_by_themselves(void **)
 {
 	static const char *const modes[] = {"spawned", "driven", NULL};
 	struct pair reading, writing;
 	char domain[16];
 
-	(void)state;
 	pair_open(&reading, ROUTE_SAME,
 		  (const char *const[]){"shm", "off", "worker.mode", "spawned", NULL});
 	assert_int_equal(pair_new_reader(&reading, reading.route.r, &reading.reader), 0);
@@ -87,19 +86,17 @@ static void held_samples_leave_by_themselves(void **state)
 
 static _Atomic bool is_in_listener, has_read_burst;
 
-static void stay_in_listener(struct apus_reader *reader, void *user)
+static void stay_in_listener(struct apus_reader *, void *)
 {
 	const int64_t end = route_now() + PATIENCE_NS;
 
-	(void)reader;
-	(void)user;
 	/* Seq_cst, all: the test and the listener wait for each other. */
 	for (is_in_listener = true; !has_read_burst && route_now() < end;)
 		usleep(1000);
 	is_in_listener = false;
 }
 
-static void a_slow_listener_holds_no_sample_back(void **state)
+static void a_slow_listener_holds_no_sample_back(void **)
 {
 	const struct apus_listener listener = {.on = APUS_LISTEN_WORKER,
 					       .on_data_available = stay_in_listener};
@@ -107,7 +104,6 @@ static void a_slow_listener_holds_no_sample_back(void **state)
 	struct apus_writer *commands;
 	char domain[16];
 
-	(void)state;
 	pair_open(&reading, ROUTE_SAME,
 		  (const char *const[]){"shm", "off", "worker.mode", "spawned", NULL});
 	assert_int_equal(pair_new_reader(&reading, reading.route.r, &reading.reader), 0);
@@ -154,9 +150,8 @@ static uint64_t fill_window(const struct pair *p)
 }
 
 /* The worker stands for one whose thread is in a listener or has no core. */
-static void others_receive_the_answers_for_a_backlog(void **state)
+static void others_receive_the_answers_for_a_backlog(void **)
 {
-	(void)state;
 	for (int by_write = 0; by_write < 2; by_write++) {
 		struct apus_dp_pack_watch *watch;
 		struct apus_dp_worker *w;
@@ -294,7 +289,7 @@ static bool packs_beside_real_time(struct apus_dp_worker *w, int64_t later_ns)
 	return has_packed;
 }
 
-static void a_real_time_thread_packs_only_beside_a_sender(void **state)
+static void a_real_time_thread_packs_only_beside_a_sender(void **)
 {
 	bool beside, alone, normal, rivalled, joins, changed, paused;
 	int before_flow;
@@ -302,7 +297,6 @@ static void a_real_time_thread_packs_only_beside_a_sender(void **state)
 	cpu_set_t all, one;
 	struct pair p;
 
-	(void)state;
 	assert_int_equal(sched_getaffinity(0, sizeof(all), &all), 0);
 	if (CPU_COUNT(&all) < 2 || sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){1}) != 0)
 		skip();
@@ -343,13 +337,12 @@ static void write_to_many(struct apus_dp_worker *w, struct apus_mono began)
 	apus_dp_pack_end(w, began);
 }
 
-static void samples_for_many_readers_wait_as_long_as_their_send(void **state)
+static void samples_for_many_readers_wait_as_long_as_their_send(void **)
 {
 	struct apus_dp_worker *w;
 	struct apus_mono began;
 	struct pair p;
 
-	(void)state;
 	w = lock_driven_worker(&p);
 	began = apus_mono_add(apus_quick_mono(&w->clock), -APUS_NS_PER_SEC);
 	write_to_many(w, began);

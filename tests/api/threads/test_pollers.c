@@ -53,11 +53,10 @@ static void on_data(struct apus_reader *r, void *user)
 	sem_post(&heard);
 }
 
-static void on_side_data(struct apus_reader *r, void *user)
+static void on_side_data(struct apus_reader *r, void *)
 {
 	struct tick tick;
 
-	(void)user;
 	if (apus_take_next(r, &tick, NULL, NULL) != 1)
 		return;
 	sem_post(&has_entered);
@@ -155,9 +154,8 @@ static void open_scene(enum route route)
 	next_number = 0;
 }
 
-static void a_reader_that_moves_gets_every_sample(void **state)
+static void a_reader_that_moves_gets_every_sample(void **)
 {
-	(void)state;
 	assert_int_equal(sem_init(&requested, 0, 0) | sem_init(&heard, 0, 0) |
 				 sem_init(&has_entered, 0, 0) | sem_init(&may_leave, 0, 0),
 			 0);
@@ -189,12 +187,11 @@ static void a_reader_that_moves_gets_every_sample(void **state)
 }
 
 /* The participant's lock keeps its control thread away, and the test does that thread's work at chosen times. */
-static void the_control_thread_leaves_a_pinned_loop_alone(void **state)
+static void the_control_thread_leaves_a_pinned_loop_alone(void **)
 {
 	struct apus_dp_worker *w;
 	struct apus_mono due;
 
-	(void)state;
 	route_open(&p, ROUTE_UDP, 10, (const char *const[]){"send.thread", "worker", NULL});
 	writer = tick_writer(&p, "Pinned", false);
 	reader = tick_reader(&p, "Pinned", false, 0);

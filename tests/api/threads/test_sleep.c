@@ -110,11 +110,10 @@ int __wrap_apus_dp_worker_sleep(struct apus_dp_worker *worker, int64_t until_ns)
 	return __real_apus_dp_worker_sleep(worker, until_ns);
 }
 
-static void a_sample_wakes_one_thread(void **state)
+static void a_sample_wakes_one_thread(void **)
 {
 	struct fixture f;
 
-	(void)state;
 	for (int i = 0; i < 4; i++) {
 		open_fixture(&f, i & 1 ? ROUTE_SHM : ROUTE_UDP, i & 2);
 		watched = f.pair.r->workers[0];
@@ -132,12 +131,11 @@ static void a_sample_wakes_one_thread(void **state)
 	}
 }
 
-static void the_worker_receives_after_a_cancelled_wait(void **state)
+static void the_worker_receives_after_a_cancelled_wait(void **)
 {
 	struct pollfd data = {.events = POLLIN};
 	struct fixture f;
 
-	(void)state;
 #ifdef __SANITIZE_THREAD__
 	skip(); /* ThreadSanitizer ignores the atomics of a thread that is cancelled in ppoll() */
 #endif
@@ -159,13 +157,12 @@ static void *wait_beside(void *waitset)
 	return NULL;
 }
 
-static void a_participant_can_end_during_waits(void **state)
+static void a_participant_can_end_during_waits(void **)
 {
 	struct apus_waitset *second;
 	struct fixture f;
 	pthread_t beside;
 
-	(void)state;
 	open_fixture(&f, ROUTE_SHM, true);
 	await_stand_in(&f, 0);
 	assert_int_equal(apus_waitset_create(&second), 0);

@@ -41,11 +41,10 @@ static void check_waitset(const struct pair *p)
 	apus_condition_destroy(data);
 }
 
-static void waits_do_not_poll(void **state)
+static void waits_do_not_poll(void **)
 {
 	struct pair p;
 
-	(void)state;
 	for (int i = 0; i < 2 * ROUTES; i++) {
 		long before;
 		int rc;
@@ -86,11 +85,10 @@ static void await_sleeper(const struct apus_dp_worker *worker)
 		assert_true(route_now() < end);
 }
 
-static void room_wakes_the_writer(void **state)
+static void room_wakes_the_writer(void **)
 {
 	struct pair p;
 
-	(void)state;
 	for (int i = 0; i < 2 * ROUTES; i++) {
 		pthread_t thread;
 		void *result;
@@ -108,11 +106,10 @@ static void room_wakes_the_writer(void **state)
 	}
 }
 
-static void a_reader_rings_only_for_a_stalled_writer(void **state)
+static void a_reader_rings_only_for_a_stalled_writer(void **)
 {
 	struct pair p;
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		struct pollfd bells = {.events = POLLIN};
 
@@ -138,12 +135,11 @@ static void *await_second_reader(void *writer)
 	return apus_writer_wait_matched(writer, 2, APUS_INFINITE_NS) == 0 ? writer : NULL;
 }
 
-static void a_cancelled_wait_leaves_no_sleeper(void **state)
+static void a_cancelled_wait_leaves_no_sleeper(void **)
 {
 	pthread_t thread;
 	struct pair p;
 
-	(void)state;
 #ifdef __SANITIZE_THREAD__
 	skip(); /* ThreadSanitizer ignores the atomics of a thread that is cancelled in ppoll() */
 #endif
@@ -168,7 +164,7 @@ static uint32_t awaited_readers(const struct apus_writer *w)
 }
 
 /* Each round of the control thread ends the sleep too, so the test holds the control lock. */
-static void a_readers_answer_ends_the_wait_for_a_match(void **state)
+static void a_readers_answer_ends_the_wait_for_a_match(void **)
 {
 	struct apus_participant *late;
 	struct apus_reader *reader;
@@ -178,7 +174,6 @@ static void a_readers_answer_ends_the_wait_for_a_match(void **state)
 	struct pair p;
 	void *result;
 
-	(void)state;
 	open_case(&p, 2 * ROUTE_UDP);
 	pair_match(&p);
 	late = route_participant(&p.route, 92, NULL); /* it answers only when it is polled */
@@ -205,14 +200,13 @@ static void a_readers_answer_ends_the_wait_for_a_match(void **state)
 }
 
 /* The test holds the participant's lock, and announces in place of the control thread. */
-static void control_does_not_queue_to_wake_sleepers(void **state)
+static void control_does_not_queue_to_wake_sleepers(void **)
 {
 	const struct apus_mono now = apus_mono_now();
 	struct apus_mono held, again, freed;
 	struct apus_dp_worker *w;
 	struct pair p;
 
-	(void)state;
 	pair_open(&p, ROUTE_SAME, (const char *const[]){"worker.mode", "driven", NULL});
 	w = p.route.w->workers[0];
 	pthread_mutex_lock(&p.route.w->lock);

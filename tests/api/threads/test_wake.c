@@ -81,9 +81,8 @@ static void check_rings(const char *setting, int count, int expected)
 	route_close(&pair);
 }
 
-static void the_worker_wakes_all_but_one_of_many(void **state)
+static void the_worker_wakes_all_but_one_of_many(void **)
 {
-	(void)state;
 	check_rings("on", READERS, 1);
 	check_rings("on", APUS_DP_BELLS_OWN, APUS_DP_BELLS_OWN);
 	check_rings("off", READERS, READERS);

@@ -74,11 +74,10 @@ static void *write_twice_and_delete(void *pair)
 	return own ? other : NULL;
 }
 
-static void every_kind_of_write_keeps_its_place(void **state)
+static void every_kind_of_write_keeps_its_place(void **)
 {
 	struct pair p;
 
-	(void)state;
 	for (int i = 0; i < 2 * ROUTES; i++) {
 		int32_t next[2] = {0};
 		pthread_t thread;
@@ -99,14 +98,13 @@ static void every_kind_of_write_keeps_its_place(void **state)
 	}
 }
 
-static void a_write_does_not_need_the_worker_lock(void **state)
+static void a_write_does_not_need_the_worker_lock(void **)
 {
 	struct apus_sample_info info;
 	struct apus_shape_extended sample = {.color = "RED"};
 	struct apus_guid guid;
 	struct pair p;
 
-	(void)state;
 	pair_open(&p, ROUTE_SAME, settings("spawned"));
 	pair_match(&p);
 	guid = apus_writer_guid(p.writer);
@@ -134,11 +132,10 @@ static void a_write_does_not_need_the_worker_lock(void **state)
 	route_close(&p.route);
 }
 
-static void a_full_ring_pushes_back(void **state)
+static void a_full_ring_pushes_back(void **)
 {
 	struct pair p;
 
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		int32_t count = 0;
 		int rc;
@@ -158,12 +155,11 @@ static void a_full_ring_pushes_back(void **state)
 	}
 }
 
-static void a_refusal_fails_the_next_call(void **state)
+static void a_refusal_fails_the_next_call(void **)
 {
 	struct apus_shape_extended unterminated = {0};
 	struct pair p;
 
-	(void)state;
 	pair_open(&p, ROUTE_SAME, settings("spawned"));
 	p.qos.max_instances = 1;
 	pair_match(&p);
@@ -182,11 +178,10 @@ static void a_refusal_fails_the_next_call(void **state)
 	route_close(&p.route);
 }
 
-static void a_sample_leaves_after_the_last_poll(void **state)
+static void a_sample_leaves_after_the_last_poll(void **)
 {
 	struct pair p;
 
-	(void)state;
 	pair_open(&p, ROUTE_UDP, settings("driven"));
 	p.qos.reliability = APUS_BEST_EFFORT;
 	pair_match(&p);
@@ -198,11 +193,10 @@ static void a_sample_leaves_after_the_last_poll(void **state)
 	route_close(&p.route);
 }
 
-static void a_quiet_ring_is_not_polled(void **state)
+static void a_quiet_ring_is_not_polled(void **)
 {
 	struct pair p;
 
-	(void)state;
 	pair_open(&p, ROUTE_SAME, settings("driven"));
 	pair_match(&p);
 	for (int32_t x = 0; x < 3; x++) {
@@ -219,12 +213,11 @@ static void a_quiet_ring_is_not_polled(void **state)
 	route_close(&p.route);
 }
 
-static void a_quiet_ring_is_not_checked_before_each_sleep(void **state)
+static void a_quiet_ring_is_not_checked_before_each_sleep(void **)
 {
 	struct apus_dp_worker *worker;
 	struct pair p;
 
-	(void)state;
 	pair_open(&p, ROUTE_SAME, settings("spawned"));
 	pair_match(&p);
 	worker = p.writer->worker;
@@ -262,14 +255,13 @@ static int write_and_exit(const char *domain)
 	return 0;
 }
 
-static void exit_sends_what_is_queued(void **state)
+static void exit_sends_what_is_queued(void **)
 {
 	char domain[16];
 	struct pair p;
 	pid_t child;
 	int status;
 
-	(void)state;
 	pair_open(&p, ROUTE_SAME, settings("spawned"));
 	p.qos.max_samples = 0;
 	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);

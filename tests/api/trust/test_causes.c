@@ -57,14 +57,13 @@ static void assert_refusal(int rc, const char *cause)
 		fail_msg("%s", apus_last_error(rc));
 }
 
-static void a_refused_loan_names_the_padding(void **state)
+static void a_refused_loan_names_the_padding(void **)
 {
 	struct apus_writer_options o = {sizeof(o), "Images", &image_type, .loans = 1};
 	struct apus_sequence cloud = {.length = 100}, *points = &cloud;
 	struct route_pair pair;
 	struct apus_writer *w;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, DOMAIN, NULL);
 	assert_refusal(apus_writer_new(pair.w, &o, &w), "padding before member \"stamp\"");
 	o.type = &cloud_type;
@@ -94,12 +93,11 @@ static int start_with_locked_memory(void)
 	return strstr(why, "only 64 KiB; raise ulimit -l") ? NAMED : HIDDEN;
 }
 
-static void a_failed_start_names_the_limit_on_locked_memory(void **state)
+static void a_failed_start_names_the_limit_on_locked_memory(void **)
 {
 	const pid_t child = fork();
 	int status;
 
-	(void)state;
 	if (child == 0)
 		_exit(start_with_locked_memory());
 	assert_int_equal(waitpid(child, &status, 0), child);

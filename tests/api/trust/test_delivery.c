@@ -119,9 +119,8 @@ static void write_until_demoted(struct fixture *f)
 	}
 }
 
-static void test_keep_all_drops_nothing_by_default(void **state)
+static void test_keep_all_drops_nothing_by_default(void **)
 {
-	(void)state;
 	for (enum route route = ROUTE_SHM; route <= ROUTE_UDP; route += ROUTE_UDP - ROUTE_SHM) {
 		struct fixture f;
 		int rc = 0;
@@ -155,9 +154,8 @@ static void give_up(enum route route, bool by_setting)
 	route_close(&f.p);
 }
 
-static void test_giving_up_is_a_choice_and_is_reported(void **state)
+static void test_giving_up_is_a_choice_and_is_reported(void **)
 {
-	(void)state;
 	give_up(ROUTE_SHM, false);
 	give_up(ROUTE_UDP, false);
 	give_up(ROUTE_UDP, true);
@@ -177,9 +175,8 @@ static int write_new_key(struct fixture *f)
 	return rc ? rc : apus_unregister(f->w, &shape);
 }
 
-static void test_giving_up_frees_instances_too(void **state)
+static void test_giving_up_frees_instances_too(void **)
 {
-	(void)state;
 	for (int way = 0; way < 4; way++) {
 		const int64_t end = route_now() + 30 * SEC;
 		const bool is_chosen = way & 1;
@@ -260,9 +257,8 @@ static void lose_reader(enum route route, const char *const *settings)
 	close(fds[1]);
 }
 
-static void test_a_dead_reader_is_reported(void **state)
+static void test_a_dead_reader_is_reported(void **)
 {
-	(void)state;
 	lose_reader(ROUTE_SHM, short_lease);
 	lose_reader(ROUTE_UDP, short_lease);
 	/* The reader dies while the first write sets the match up, in one of several steps. */
@@ -270,9 +266,8 @@ static void test_a_dead_reader_is_reported(void **state)
 		lose_reader(ROUTE_SHM, idle_matches);
 }
 
-static void test_a_deleted_reader_is_no_loss(void **state)
+static void test_a_deleted_reader_is_no_loss(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct fixture f;
 
@@ -296,9 +291,8 @@ static void *keep_taking(void *user)
 	return NULL;
 }
 
-static void test_deletion_waits_for_the_last_burst(void **state)
+static void test_deletion_waits_for_the_last_burst(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct fixture f;
 		pthread_t thread;
@@ -317,9 +311,8 @@ static void test_deletion_waits_for_the_last_burst(void **state)
 }
 
 /* Local readers and those of a log count what KEEP_LAST replaces while they are full. */
-static void test_lost_and_received_add_up(void **state)
+static void test_lost_and_received_add_up(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_qos qos = keep_all(HISTORY);
 		struct apus_lost_status lost;
@@ -342,9 +335,8 @@ static void test_lost_and_received_add_up(void **state)
 	}
 }
 
-static void test_what_a_deleted_writer_still_held_is_lost(void **state)
+static void test_what_a_deleted_writer_still_held_is_lost(void **)
 {
-	(void)state;
 	for (enum route route = ROUTE_SHM; route <= ROUTE_SAME; route++) {
 		struct apus_qos qos = keep_all(1000);
 		struct apus_lost_status lost;
@@ -369,12 +361,11 @@ static void test_what_a_deleted_writer_still_held_is_lost(void **state)
 	}
 }
 
-static void test_a_full_reader_is_not_sent_everything_again(void **state)
+static void test_a_full_reader_is_not_sent_everything_again(void **)
 {
 	struct apus_qos qos = keep_all(4096);
 	struct fixture f;
 
-	(void)state;
 	begin(&f, ROUTE_UDP, HISTORY, NULL);
 	apus_writer_destroy(f.w);
 	add_writer(&f, qos);
@@ -387,12 +378,11 @@ static void test_a_full_reader_is_not_sent_everything_again(void **state)
 	route_close(&f.p);
 }
 
-static void test_a_late_joiner_is_sent_only_what_it_wants(void **state)
+static void test_a_late_joiner_is_sent_only_what_it_wants(void **)
 {
 	struct apus_qos qos = keep_all(100);
 	struct fixture f = {0};
 
-	(void)state;
 	route_open(&f.p, ROUTE_UDP, DOMAIN, NULL);
 	qos.durability = APUS_TRANSIENT_LOCAL;
 	add_writer(&f, qos);

@@ -8,7 +8,7 @@
 #include "tests/api/trust/support.h"
 
 /* The matches of built-in endpoints take the low slots, far more than limits.matches. */
-static void built_in_matches_do_not_overflow_match_tables(void **state)
+static void built_in_matches_do_not_overflow_match_tables(void **)
 {
 	static const char *const settings[] = {"limits.matches", "4", NULL};
 	struct route_pair pair, plain = {.route = ROUTE_UDP};
@@ -17,7 +17,6 @@ static void built_in_matches_do_not_overflow_match_tables(void **state)
 	struct apus_reader *r;
 	struct order order;
 
-	(void)state;
 	route_open(&pair, ROUTE_SHM, DOMAIN + 1, settings);
 	r = make_reader(&pair, "Orders", &order_type, reliable_qos());
 	for (int i = 0; i < 4; i++) {
@@ -62,9 +61,8 @@ static void overflow_reader(enum route route, struct apus_qos qos, uint32_t inst
 	route_close(&pair);
 }
 
-static void a_reader_warns_once_of_each_limit(void **state)
+static void a_reader_warns_once_of_each_limit(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_qos small = reliable_qos(), narrow = small, shallow = small,
 				few = small;
@@ -81,13 +79,12 @@ static void a_reader_warns_once_of_each_limit(void **state)
 	}
 }
 
-static void the_memory_budget_can_be_reached(void **state)
+static void the_memory_budget_can_be_reached(void **)
 {
 	static const char *const settings[] = {"memory.budget_mib", "8", NULL};
 	static uint8_t data[1 << 20];
 	struct apus_qos durable = reliable_qos();
 
-	(void)state;
 	durable.durability = APUS_TRANSIENT_LOCAL;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_blob blob = {.data = {sizeof(data), 0, data}};
@@ -109,7 +106,7 @@ static void the_memory_budget_can_be_reached(void **state)
 }
 
 /* The reader holds all its memory in loans, and afterwards waits instead of taking. */
-static void a_return_frees_memory_for_a_refused_sample(void **state)
+static void a_return_frees_memory_for_a_refused_sample(void **)
 {
 	static const char *const settings[] = {"memory.budget_mib", "8", NULL};
 	static uint8_t data[1 << 20];
@@ -121,7 +118,6 @@ static void a_return_frees_memory_for_a_refused_sample(void **state)
 	struct apus_reader *r;
 	int held = 0;
 
-	(void)state;
 	route_open(&pair, ROUTE_SHM, DOMAIN + 1, settings);
 	writing = pair;
 	writing.w = route_participant(&pair, DOMAIN + 1, NULL);
@@ -167,7 +163,7 @@ static void receive_longer_version(const struct route_pair *pair, const struct a
 	apus_writer_destroy(w);
 }
 
-static void a_type_can_grow(void **state)
+static void a_type_can_grow(void **)
 {
 	static const struct apus_type appendable[] = {ORDER_TYPE(APUS_APPENDABLE, 4),
 						      ORDER_TYPE(APUS_APPENDABLE, 2)};
@@ -177,7 +173,6 @@ static void a_type_can_grow(void **state)
 						   {.name = "order", .type = &appendable[1]}};
 	struct apus_type outer[] = {ORDER_TYPE(APUS_FINAL, 4), ORDER_TYPE(APUS_FINAL, 2)};
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		outer[i].name = "Outer";
 		outer[i].members = &inner[i];

@@ -55,18 +55,16 @@ static void lose_two(enum route route, uint8_t reliability, const char *filter, 
 	route_close(&pair);
 }
 
-static void a_sample_without_its_key_is_lost(void **state)
+static void a_sample_without_its_key_is_lost(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		lose_two(route, APUS_RELIABLE, NULL, 4);
 		lose_two(route, APUS_BEST_EFFORT, NULL, 4);
 	}
 }
 
-static void a_sample_without_the_filtered_member_is_lost(void **state)
+static void a_sample_without_the_filtered_member_is_lost(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		lose_two(route, APUS_RELIABLE, "number > 0", 8);
 		lose_two(route, APUS_BEST_EFFORT, "number > 0", 8);

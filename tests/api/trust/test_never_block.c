@@ -75,9 +75,8 @@ static void finish(struct fixture *f)
 	route_close(&f->p);
 }
 
-static void a_frozen_reader_fails_no_write(void **state)
+static void a_frozen_reader_fails_no_write(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct fixture f;
 
@@ -89,9 +88,8 @@ static void a_frozen_reader_fails_no_write(void **state)
 	}
 }
 
-static void a_frozen_reader_keeps_no_instance(void **state)
+static void a_frozen_reader_keeps_no_instance(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_lost_status lost = {0};
 		struct fixture f;
@@ -110,9 +108,8 @@ static void a_frozen_reader_keeps_no_instance(void **state)
 	}
 }
 
-static void the_reader_beside_a_full_one_gets_everything(void **state)
+static void the_reader_beside_a_full_one_gets_everything(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_reader *healthy;
 		struct order order;
@@ -132,9 +129,8 @@ static void the_reader_beside_a_full_one_gets_everything(void **state)
 	}
 }
 
-static void a_timeout_names_the_reader(void **state)
+static void a_timeout_names_the_reader(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct fixture f;
 		char text[64];

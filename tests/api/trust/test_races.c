@@ -10,9 +10,8 @@
 #include <poll.h>
 #include <signal.h>
 
-static void count_call(struct apus_reader *reader, void *calls)
+static void count_call(struct apus_reader *, void *calls)
 {
-	(void)reader;
 	++*(int *)calls;
 }
 
@@ -57,9 +56,8 @@ static void keep_call(uint8_t thread, enum change change, bool other_is_first)
 	route_close(&pair);
 }
 
-static void changing_one_listener_keeps_the_calls_of_others(void **state)
+static void changing_one_listener_keeps_the_calls_of_others(void **)
 {
-	(void)state;
 	for (enum change change = 0; change < CHANGES; change++)
 		for (int first = 0; first < 2; first++) {
 			keep_call(APUS_LISTEN_WORKER, change, first);
@@ -85,14 +83,13 @@ static void *keep_writing(void *user)
 
 /* Another thread takes the worker lock all the time, and so applies the snapshots of the writers
  * before that of the new reader is published. This order is likely, not certain. */
-static void a_late_joiner_gets_the_history_of_its_own_participant(void **state)
+static void a_late_joiner_gets_the_history_of_its_own_participant(void **)
 {
 	struct apus_qos durable = reliable_qos();
 	static struct traffic traffic; /* the thread outlives a failed assertion */
 	struct route_pair pair;
 	pthread_t thread;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, DOMAIN + 2, NULL);
 	traffic.writer = make_writer(pair.w, "Other", &order_type, reliable_qos());
 	durable.durability = APUS_TRANSIENT_LOCAL;
@@ -135,14 +132,13 @@ static bool check_thread(const char *path)
 	return true;
 }
 
-static void library_threads_block_signals(void **state)
+static void library_threads_block_signals(void **)
 {
 	static const char *const settings[] = {"worker.mode", "spawned", "worker.count", "2", NULL};
 	struct route_pair pair;
 	int checked = 0;
 	glob_t threads;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, DOMAIN + 2, settings);
 	assert_int_equal(glob("/proc/self/task/*/status", 0, NULL, &threads), 0);
 	for (size_t i = 0; i < threads.gl_pathc; i++)

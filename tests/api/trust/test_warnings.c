@@ -5,9 +5,8 @@
  */
 #include "tests/api/trust/support.h"
 
-static void incompatible_qos_is_logged_once(void **state)
+static void incompatible_qos_is_logged_once(void **)
 {
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++) {
 		struct apus_qos best_effort = reliable_qos(), elsewhere = reliable_qos();
 		const char *partition = "elsewhere";
@@ -34,12 +33,11 @@ static void incompatible_qos_is_logged_once(void **state)
 	}
 }
 
-static void another_type_is_logged(void **state)
+static void another_type_is_logged(void **)
 {
 	struct apus_qos validating = reliable_qos();
 	struct route_pair pair;
 
-	(void)state;
 	route_open(&pair, ROUTE_UDP, DOMAIN, NULL);
 	make_writer(pair.w, "Orders", &apus_shape_type, reliable_qos());
 	make_reader(&pair, "Orders", &order_type, reliable_qos());
@@ -66,7 +64,7 @@ static void await_inconsistent(struct route_pair *pair, struct apus_reader *r, u
 }
 
 /* Each pair counts once, also if its QoS changes or its writer gets the slot of an earlier one. */
-static void a_changed_type_raises_a_status(void **state)
+static void a_changed_type_raises_a_status(void **)
 {
 	struct apus_qos qos = reliable_qos();
 	const struct apus_writer_options changed = {sizeof(changed), "Changed",
@@ -75,7 +73,6 @@ static void a_changed_type_raises_a_status(void **state)
 	struct apus_reader *r;
 	struct apus_writer *w;
 
-	(void)state;
 	route_open(&pair, ROUTE_UDP, DOMAIN,
 		   (const char *const[]){"type_matching", "strict", NULL});
 	r = make_reader(&pair, "Changed", &apus_shape_type, qos);
@@ -98,14 +95,13 @@ static const struct apus_type keyless_order = {
 	.member_count = 1};
 
 /* Neither type has type information. */
-static void a_key_on_one_side_does_not_match(void **state)
+static void a_key_on_one_side_does_not_match(void **)
 {
 	const struct apus_type *const types[] = {&keyless_order, &order_type};
 	static const char *const causes[] = {
 		"incompatible type Order: only the reader's type has a key",
 		"incompatible type Order: only the writer's type has a key"};
 
-	(void)state;
 	for (enum route route = 0; route < ROUTES; route++)
 		for (int i = 0; i < 2; i++) {
 			struct route_pair pair;
@@ -126,12 +122,11 @@ static void a_key_on_one_side_does_not_match(void **state)
 		}
 }
 
-static void lenient_matches_and_another_extensibility_is_logged(void **state)
+static void lenient_matches_and_another_extensibility_is_logged(void **)
 {
 	struct route_pair pair;
 	struct apus_writer *w;
 
-	(void)state;
 	for (enum route route = 0; route <= ROUTE_UDP; route++) {
 		begin_logging(NULL);
 		route_open(&pair, route, DOMAIN,
@@ -156,7 +151,7 @@ static int filtered(struct apus_participant *p, const char *name, const char *ex
 	return apus_reader_new(p, &o, reader_out);
 }
 
-static void a_filter_that_the_writer_cannot_apply_is_logged(void **state)
+static void a_filter_that_the_writer_cannot_apply_is_logged(void **)
 {
 	static const char *const limits[][3] = {
 		{"filter.expression_max_length", "4", NULL},
@@ -166,7 +161,6 @@ static void a_filter_that_the_writer_cannot_apply_is_logged(void **state)
 	static const char *const causes[] = {"every sample: ", "filter.expression_max_count (0)",
 					     "filter.max_remote_reader_filters (0)"};
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		struct route_pair pair = {.route = ROUTE_UDP};
 		struct apus_reader *r;
@@ -181,12 +175,11 @@ static void a_filter_that_the_writer_cannot_apply_is_logged(void **state)
 	}
 }
 
-static void leaving_shared_memory_is_logged(void **state)
+static void leaving_shared_memory_is_logged(void **)
 {
 	static const char *const settings[] = {"shm.readers", "1", NULL};
 	struct route_pair pair;
 
-	(void)state;
 	route_open(&pair, ROUTE_SHM, DOMAIN, settings);
 	make_writer(pair.w, "Orders", &order_type, reliable_qos());
 	make_reader(&pair, "Orders", &order_type, reliable_qos());
@@ -196,12 +189,11 @@ static void leaving_shared_memory_is_logged(void **state)
 	route_close(&pair);
 }
 
-static void a_filter_name_stands_for_one_filter(void **state)
+static void a_filter_name_stands_for_one_filter(void **)
 {
 	struct apus_reader *first, *second, *third;
 	struct route_pair pair;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, DOMAIN, NULL);
 	assert_int_equal(filtered(pair.r, "Large", "number > 5", &first), 0);
 	assert_failure(filtered(pair.r, "Large", "number > 6", &second), APUS_EEXIST,
@@ -215,7 +207,7 @@ static void a_filter_name_stands_for_one_filter(void **state)
 	route_close(&pair);
 }
 
-static void a_key_that_is_too_large_is_named(void **state)
+static void a_key_that_is_too_large_is_named(void **)
 {
 	static const struct apus_type octets = {.kind = APUS_KIND_ARRAY,
 						.size_bytes = 2000,
@@ -235,14 +227,13 @@ static void a_key_that_is_too_large_is_named(void **state)
 	struct apus_writer *w;
 	struct apus_reader *r;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, DOMAIN, NULL);
 	assert_failure(apus_writer_new(pair.w, &wo, &w), APUS_ELIMIT, "the key is too large");
 	assert_failure(apus_reader_new(pair.r, &ro, &r), APUS_ELIMIT, "the key is too large");
 	route_close(&pair);
 }
 
-static void refused_calls_name_their_cause(void **state)
+static void refused_calls_name_their_cause(void **)
 {
 	struct apus_qos qos = reliable_qos();
 	struct apus_writer_options wo = {sizeof(wo), "Orders", &order_type, .qos = &qos};
@@ -251,7 +242,6 @@ static void refused_calls_name_their_cause(void **state)
 	struct apus_writer *w;
 	struct apus_reader *r;
 
-	(void)state;
 	route_open(&pair, ROUTE_SAME, DOMAIN, NULL);
 	wo.worker_idx = 3;
 	assert_failure(apus_writer_new(pair.w, &wo, &w), APUS_EINVAL, "worker.count is only 1");

@@ -255,11 +255,10 @@ static void play(unsigned first_seed)
 	route_close(&pair);
 }
 
-static void twins_agree(void **state)
+static void twins_agree(void **)
 {
 	const char *only = getenv("SEED");
 
-	(void)state;
 	if (only) {
 		play((unsigned)strtoul(only, NULL, 10));
 		return;

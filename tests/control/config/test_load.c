@@ -21,16 +21,13 @@ static char path[] = "/tmp/apus-test-load-XXXXXX";
 static char error[512], warning[512];
 static struct apus_config *config;
 
-static void remember(void *user, enum apus_log_level level, const char *message)
+static void remember(void *, enum apus_log_level, const char *message)
 {
-	(void)user;
-	(void)level;
 	snprintf(warning, sizeof(warning), "%s", message);
 }
 
-static int renew(void **state)
+static int renew(void **)
 {
-	(void)state;
 	apus_config_destroy(config);
 	config = apus_config_create();
 	warning[0] = 0;
@@ -106,7 +103,7 @@ static void utf16_is_read(void **state)
 	}
 }
 
-static void values_have_several_spellings(void **state)
+static void values_have_several_spellings(void **)
 {
 	static const char *const cases[][3] = {
 		{"filtering", "False", "off"},        {"filtering", "YES", "on"},
@@ -132,7 +129,6 @@ static void values_have_several_spellings(void **state)
 		{"sample.bytes", "99999999999999999999999T"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(apus_config_set(config, cases[i][0], cases[i][1], NULL, 0), 0);
 		assert_value(cases[i][0], cases[i][2]);
@@ -144,9 +140,8 @@ static void values_have_several_spellings(void **state)
 	}
 }
 
-static void quotes_protect_text(void **state)
+static void quotes_protect_text(void **)
 {
-	(void)state;
 	assert_int_equal(load("participant.name = \" desk #4 \"\"A\"\" \" # note\npeers = ''"), 0);
 	assert_value("participant.name", " desk #4 \"A\" ");
 	assert_int_equal(load("participant.name = Ann's desk"), 0);
@@ -175,11 +170,10 @@ static void mistakes_are_pointed_out(void **state)
 	assert_non_null(strstr(warning, "APUS_DOMIAN names no setting; did you mean APUS_DOMAIN?"));
 }
 
-static void variables_override_the_file(void **state)
+static void variables_override_the_file(void **)
 {
 	static const char text[] = "domain = 1\nlease = 8s\n";
 
-	(void)state;
 	save(text, strlen(text));
 	setenv("APUS_CONFIG", path, 1);
 	setenv("APUS_DOMAIN", "2", 1);
@@ -218,12 +212,11 @@ static void each_setting_has_a_variable_of_its_own(void **state)
 	}
 }
 
-static void only_a_null_configuration_reads_the_environment(void **state)
+static void only_a_null_configuration_reads_the_environment(void **)
 {
 	struct apus_participant *p = NULL;
 	char report[8192];
 
-	(void)state;
 	setenv("APUS_CONFIG", "/nonexistent/apus.conf", 1);
 	assert_int_equal(apus_participant_create(NULL, &p, NULL, 0), APUS_EINVAL);
 	assert_non_null(

@@ -36,7 +36,7 @@ static bool note_slots(void *user, const struct apus_ctl_graph_slots *slots)
 	return true;
 }
 
-static void everything_is_found_where_it_was_put(void **state)
+static void everything_is_found_where_it_was_put(void **)
 {
 	enum { COUNT = 3000, PEERS = 300 };
 	static struct apus_ctl_endpoint *writers[COUNT], *readers[COUNT];
@@ -45,7 +45,6 @@ static void everything_is_found_where_it_was_put(void **state)
 	struct apus_ctl_graph_slots told;
 	struct apus_ctl_graph *g;
 
-	(void)state;
 	c.reserve = note_slots;
 	c.reserve_user = &told;
 	assert_true(apus_ctl_graph_first_bytes(&c) < 136 << 10);
@@ -71,7 +70,7 @@ static void everything_is_found_where_it_was_put(void **state)
 	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
 }
 
-static void peers_leave_most_of_the_budget_to_the_application(void **state)
+static void peers_leave_most_of_the_budget_to_the_application(void **)
 {
 	struct apus_budget budget = {.limit_bytes = 2 << 20};
 	struct apus_ctl_graph_config c = growing(&budget);
@@ -79,7 +78,6 @@ static void peers_leave_most_of_the_budget_to_the_application(void **state)
 	uint32_t remote = 0, local = 0;
 	uint64_t used;
 
-	(void)state;
 	fixture_add_participant(g, 1);
 	while (add(g, 1, remote, true, NULL) > 0)
 		remote++;
@@ -97,13 +95,12 @@ static void peers_leave_most_of_the_budget_to_the_application(void **state)
 	apus_ctl_graph_destroy(g);
 }
 
-static void a_declared_limit_needs_no_budget(void **state)
+static void a_declared_limit_needs_no_budget(void **)
 {
 	struct apus_budget budget = {.limit_bytes = 0};
 	struct apus_ctl_graph_config c = growing(&budget);
 	struct apus_ctl_graph *g;
 
-	(void)state;
 	c.local_endpoints = 100;
 	c.grows[APUS_CTL_LOCAL_ENDPOINTS] = false;
 	g = fixture_graph(&c);
@@ -117,14 +114,13 @@ static void a_declared_limit_needs_no_budget(void **state)
 	apus_ctl_graph_destroy(g);
 }
 
-static void unvalidated_participants_are_bounded(void **state)
+static void unvalidated_participants_are_bounded(void **)
 {
 	struct apus_ctl_graph_config c = growing(NULL);
 	struct apus_wire_participant_record record;
 	struct apus_ctl_graph *g;
 	uint32_t n = 0;
 
-	(void)state;
 	c.await_proof = true;
 	g = fixture_graph(&c);
 	do

@@ -8,23 +8,21 @@
 
 #include <cmocka.h>
 
-static void test_highest_rule_applies(void **state)
+static void test_highest_rule_applies(void **)
 {
 	static const int cases[][2] = {{-6, 0}, {-5, 8}, {0, 0}, {9, 0}, {10, 34}, {INT32_MAX, 46}};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		assert_int_equal(apus_ctl_dscp_of("20=46, -5 = 8,10=34,0=0", cases[i][0]),
 				 cases[i][1]);
 	assert_int_equal(apus_ctl_dscp_of("off", 46), 0);
 }
 
-static void test_invalid_rules(void **state)
+static void test_invalid_rules(void **)
 {
 	static const char *const bad[] = {"1",    "1=",   "=1",   "1=64",
 					  "1=-1", "0=2,", "0=2x", "4294967296=1"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		assert_int_equal(apus_ctl_dscp_of(bad[i], 0), -1);
 }

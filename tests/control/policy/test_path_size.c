@@ -20,9 +20,8 @@ static int run_round(struct apus_ctl_path_size *s, int path_bytes, int lost)
 	return count;
 }
 
-static void test_every_size(void **state)
+static void test_every_size(void **)
 {
-	(void)state;
 	for (uint16_t from = 1172; from <= 8972; from += 300) {
 		for (int path_bytes = 1172; path_bytes <= 8972; path_bytes += 3) {
 			struct apus_ctl_path_size s = {1172, 8972, from};
@@ -34,11 +33,10 @@ static void test_every_size(void **state)
 	}
 }
 
-static void test_loss_and_a_path_below_the_base(void **state)
+static void test_loss_and_a_path_below_the_base(void **)
 {
 	struct apus_ctl_path_size s = {1172, 1472, 1472};
 
-	(void)state;
 	assert_int_equal(run_round(&s, 1472, 4), 5);
 	assert_int_equal(s.bytes, 1472);
 	(void)run_round(&s, 500, 0);

@@ -40,9 +40,8 @@ void rig_keys(char **words)
 	need(keystore_run(&options, count, words) == 0, "apus keys");
 }
 
-int rig_open(void **state)
+int rig_open(void **)
 {
-	(void)state;
 	snprintf(folder, sizeof(folder), "/tmp/apus-keystore-XXXXXX");
 	need(getcwd(home, sizeof(home)) && mkdtemp(folder), "no directory");
 	KEYS("create", folder, "a", "b");
@@ -145,9 +144,8 @@ static bool admit(void *user, const struct apus_prefix *prefix, const uint8_t *p
 	return ((struct node *)user)->has_peer = true;
 }
 
-static void evict(void *user, const struct apus_prefix *prefix)
+static void evict(void *user, const struct apus_prefix *)
 {
-	(void)prefix;
 	((struct node *)user)->has_peer = false;
 	((struct node *)user)->evictions++;
 }
@@ -157,9 +155,8 @@ static void greet(void *user, const struct apus_prefix *prefix)
 	(void)user, (void)prefix;
 }
 
-static void rematch(void *user)
+static void rematch(void *)
 {
-	(void)user;
 }
 
 static bool has_participant(void *user, const struct apus_prefix *prefix, struct apus_dp_addr *addr)
@@ -174,9 +171,8 @@ static bool has_endpoint(void *user, const struct apus_guid *guid)
 	return true;
 }
 
-static void inform(const char *text)
+static void inform(const char *)
 {
-	(void)text;
 }
 
 static void review(void *user, const struct apus_prefix *prefix, bool has_refused)

@@ -21,13 +21,12 @@ static void assert_refused(const char *reason)
 		fail_msg("\"%s\" lacks \"%s\"", why, reason);
 }
 
-static void missing_and_damaged_files_are_named(void **state)
+static void missing_and_damaged_files_are_named(void **)
 {
 	static const char *const names[] = {
 		"identity_ca.cert.pem", "permissions_ca.cert.pem", "cert.pem", "key.pem",
 		"governance.p7s",       "permissions.p7s"};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names); i++) {
 		const struct path path = path_in("enclaves/a", names[i]);
 
@@ -43,9 +42,8 @@ static void missing_and_damaged_files_are_named(void **state)
 	assert_refused("cannot read crl.pem");
 }
 
-static void only_the_ca_may_sign_documents(void **state)
+static void only_the_ca_may_sign_documents(void **)
 {
-	(void)state;
 	rig_replace(SIGNED, "DENY", "ALLOW");
 	assert_refused("no valid signature");
 	assert_int_equal(rename("public/permissions_ca.cert.pem", "kept"), 0);
@@ -58,9 +56,8 @@ static void only_the_ca_may_sign_documents(void **state)
 	assert_refused("no grant has the subject CN=/a");
 }
 
-static void expired_and_revoked_certificates_are_refused(void **state)
+static void expired_and_revoked_certificates_are_refused(void **)
 {
-	(void)state;
 	certify("enclaves/a/cert.pem", "enclaves/a/key.pem", NULL, time(NULL) - 9, false);
 	assert_refused(" cert.pem of CN=/a expired on");
 	KEYS("renew", ".", "a");
@@ -78,9 +75,8 @@ static void expired_and_revoked_certificates_are_refused(void **state)
 	assert_refused("revoked");
 }
 
-static void a_certificate_of_another_ca_is_refused(void **state)
+static void a_certificate_of_another_ca_is_refused(void **)
 {
-	(void)state;
 	assert_int_equal(rename("public/ca.cert.pem", "kept"), 0);
 	create_key("private/ca.key.pem", false);
 	certify("public/ca.cert.pem", "private/ca.key.pem", "Apus CA", time(NULL) + 999, true);
@@ -89,7 +85,7 @@ static void a_certificate_of_another_ca_is_refused(void **state)
 	assert_refused("does not vouch");
 }
 
-static void doubtful_documents_are_refused(void **state)
+static void doubtful_documents_are_refused(void **)
 {
 	static const char *const edits[][4] = {
 		{XML, "<not_before>2", "<not_before>9", "is not valid before"},
@@ -103,7 +99,6 @@ static void doubtful_documents_are_refused(void **state)
 		{"enclaves/governance.xml", "false", "TRUE", "allow_unauthenticated_participants"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(edits); i++) {
 		rig_replace(edits[i][0], edits[i][1], edits[i][2]);
 		KEYS("sign", ".", "a");
@@ -126,7 +121,7 @@ static const char permissions[] =
 	"<partitions><partition>A*</partition><partition>B?</partition></partitions></subscribe>"
 	"</allow_rule><default>DENY</default></grant></permissions></dds>";
 
-static void the_first_rule_that_applies_decides(void **state)
+static void the_first_rule_that_applies_decides(void **)
 {
 	static const struct {
 		bool is_allowed, is_writer;
@@ -152,7 +147,6 @@ static void the_first_rule_that_applies_decides(void **state)
 	const struct element *grant;
 	time_t end;
 
-	(void)state;
 	setenv("TZ", "XYZ-9", true);
 	tzset();
 	assert_null(grant_find(tree, "CN=x,O=a\\, b", 3599, &end, why));
@@ -174,12 +168,11 @@ static void the_first_rule_that_applies_decides(void **state)
 	xml_free(tree);
 }
 
-static void the_first_topic_rule_decides_and_one_is_needed(void **state)
+static void the_first_topic_rule_decides_and_one_is_needed(void **)
 {
 	struct topic_rule rule;
 	struct enclave *e;
 
-	(void)state;
 	rig_replace("enclaves/governance.xml", "<topic_expression>*", "<topic_expression>a*");
 	rig_replace("enclaves/governance.xml", "</topic_rule>",
 		    "</topic_rule><topic_rule><topic_expression>[ab]*</topic_expression>"
@@ -197,7 +190,7 @@ static void the_first_topic_rule_decides_and_one_is_needed(void **state)
 	enclave_free(e);
 }
 
-static void a_subject_has_many_spellings(void **state)
+static void a_subject_has_many_spellings(void **)
 {
 	static const char subject[] =
 		"emailAddress=a@b,CN=/arm,OU=x,OU=y,OU=z,O=M\xc3\xbcller\\, Inc.";
@@ -219,7 +212,6 @@ static void a_subject_has_many_spellings(void **state)
 						   {"CN=a", "CN=\\#0c0161"},
 						   {"CN=a", "CN=a\\"}};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(same); i++)
 		if (!subject_equal(same[i], subject))
 			fail_msg("%s", same[i]);

@@ -56,9 +56,8 @@ static void assert_sessions_end_after(time_t seconds)
 	assert_false(rig_run());
 }
 
-static void a_session_ends_with_the_first_certificate(void **state)
+static void a_session_ends_with_the_first_certificate(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(certificates); i++) {
 		reissue(i, 1000);
 		assert_sessions_end_after(1000);
@@ -66,9 +65,8 @@ static void a_session_ends_with_the_first_certificate(void **state)
 	}
 }
 
-static void a_session_ends_with_the_grant(void **state)
+static void a_session_ends_with_the_grant(void **)
 {
-	(void)state;
 	for (int i = 0; i < 2; i++)
 		certify(i ? "enclaves/b/cert.pem" : "enclaves/a/cert.pem",
 			i ? "enclaves/b/key.pem" : "enclaves/a/key.pem", NULL,
@@ -76,11 +74,10 @@ static void a_session_ends_with_the_grant(void **state)
 	assert_sessions_end_after(100 * DAY_SECONDS);
 }
 
-static void a_certificate_is_not_valid_before_its_start(void **state)
+static void a_certificate_is_not_valid_before_its_start(void **)
 {
 	char why[APUS_SEC_WHY_BYTES];
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(certificates); i++) {
 		offset = DAY_SECONDS + 1;
 		reissue(i, DAY_SECONDS);
@@ -91,9 +88,8 @@ static void a_certificate_is_not_valid_before_its_start(void **state)
 	}
 }
 
-static void a_revocation_ends_a_session(void **state)
+static void a_revocation_ends_a_session(void **)
 {
-	(void)state;
 	rig_connect(0, ENCRYPT, 0);
 	KEYS("revoke", ".", strrchr(nodes[0].s->enclave->folder, '/') + 1);
 	rig_wait(1);
@@ -146,12 +142,11 @@ static void hold_back(struct datagram *d)
 }
 
 /* The revoked enclave is a third one, which may have been a reader and have left. */
-static void a_revocation_replaces_the_keys(void **state)
+static void a_revocation_replaces_the_keys(void **)
 {
 	struct master_keys old;
 	struct datagram earlier;
 
-	(void)state;
 	KEYS("create", ".", "c");
 	rig_connect(ENCRYPT | ORIGIN, ENCRYPT | ORIGIN, ENCRYPT);
 	old = master_keys();
@@ -168,9 +163,8 @@ static void a_revocation_replaces_the_keys(void **state)
 	assert_int_equal(nodes[0].evictions + nodes[1].evictions, 0);
 }
 
-static void late_keys_do_not_displace_newer_ones(void **state)
+static void late_keys_do_not_displace_newer_ones(void **)
 {
-	(void)state;
 	rig_connect(0, ENCRYPT, ENCRYPT);
 	rig_meddle = hold_back;
 	for (int i = 0; i < 2; i++) {
@@ -184,11 +178,10 @@ static void late_keys_do_not_displace_newer_ones(void **state)
 	assert_true(rig_arrives(rig_secret(WRITER)));
 }
 
-static void the_expiry_of_a_peer_that_has_left_replaces_the_keys(void **state)
+static void the_expiry_of_a_peer_that_has_left_replaces_the_keys(void **)
 {
 	struct master_keys old;
 
-	(void)state;
 	rig_connect(ENCRYPT, ENCRYPT, ENCRYPT);
 	old = master_keys();
 	peer_destroy(nodes[0].s, rig_peer(0));
@@ -199,11 +192,10 @@ static void the_expiry_of_a_peer_that_has_left_replaces_the_keys(void **state)
 	assert_int_equal(count_changed(old), 3);
 }
 
-static void keys_that_another_vendor_holds_stay_with_a_warning(void **state)
+static void keys_that_another_vendor_holds_stay_with_a_warning(void **)
 {
 	struct master_keys old;
 
-	(void)state;
 	KEYS("create", ".", "c");
 	rig_connect(ENCRYPT, ENCRYPT, ENCRYPT);
 	old = master_keys();
@@ -261,9 +253,8 @@ static void a_stale_list_readmits_no_peer(void **state)
 	assert_non_null(strstr(nodes[1].s->enclave->sources[CRL].problem, "outdated"));
 }
 
-static void a_list_from_the_future_revokes_at_once(void **state)
+static void a_list_from_the_future_revokes_at_once(void **)
 {
-	(void)state;
 	rig_connect(0, ENCRYPT, 0);
 	offset = 9 * DAY_SECONDS;
 	KEYS("revoke", ".", name_of(0));
@@ -280,11 +271,10 @@ static void lose_some(struct datagram *d)
 		d->length = 0;
 }
 
-static void a_renewal_waits_for_its_start_and_keeps_session_and_keys(void **state)
+static void a_renewal_waits_for_its_start_and_keeps_session_and_keys(void **)
 {
 	struct master_keys old;
 
-	(void)state;
 	rig_connect(ENCRYPT, ENCRYPT, ENCRYPT);
 	old = master_keys();
 	offset = 50 * DAY_SECONDS;
@@ -306,9 +296,8 @@ static void a_renewal_waits_for_its_start_and_keeps_session_and_keys(void **stat
 	assert_true(rig_arrives(rig_secret(WRITER)));
 }
 
-static void an_offer_needs_its_key_its_subject_and_its_session(void **state)
+static void an_offer_needs_its_key_its_subject_and_its_session(void **)
 {
-	(void)state;
 	for (int lie = 0; lie < 3; lie++) {
 		struct enclave *e;
 
@@ -331,11 +320,10 @@ static void an_offer_needs_its_key_its_subject_and_its_session(void **state)
 	}
 }
 
-static void an_offer_waits_for_its_ca(void **state)
+static void an_offer_waits_for_its_ca(void **)
 {
 	char *cas = load_text("public/ca.cert.pem");
 
-	(void)state;
 	KEYS("create", ".", "c");
 	KEYS("revoke", ".", "c");
 	rig_connect(0, ENCRYPT, 0);
@@ -358,9 +346,8 @@ static void an_offer_waits_for_its_ca(void **state)
 	assert_true(rig_arrives(rig_secret(WRITER)));
 }
 
-static void permissions_that_withdraw_the_domain_end_the_session(void **state)
+static void permissions_that_withdraw_the_domain_end_the_session(void **)
 {
-	(void)state;
 	for (int at = 0; at < 2; at++) {
 		struct path xml;
 

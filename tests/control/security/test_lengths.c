@@ -15,12 +15,11 @@ static void set_big(uint8_t *at, uint32_t value)
 	memcpy(at, &(uint32_t){htobe32(value)}, 4);
 }
 
-static void lengths_of_encrypted_bodies_are_checked(void **state)
+static void lengths_of_encrypted_bodies_are_checked(void **)
 {
 	/* The offset of the length in a message, a submessage and a payload. */
 	static const size_t offsets[] = {20 + 24 + 4, 20 + 24 + 4, 20 + 24 + HEADER_BYTES};
 
-	(void)state;
 	for (int layer = 0; layer < 3; layer++) {
 		struct datagram d;
 
@@ -34,22 +33,20 @@ static void lengths_of_encrypted_bodies_are_checked(void **state)
 	}
 }
 
-static void a_payload_must_hold_its_header_and_footer(void **state)
+static void a_payload_must_hold_its_header_and_footer(void **)
 {
 	struct datagram d;
 
-	(void)state;
 	rig_connect(0, 0, PROTECTED);
 	d = rig_secret(WRITER);
 	assert_null(rig_receive(
 		1, 1, (struct datagram[]){rig_sample(0, WRITER, (struct span){d.bytes + 44, 24})}));
 }
 
-static void the_count_of_macs_must_fit_the_footer(void **state)
+static void the_count_of_macs_must_fit_the_footer(void **)
 {
 	struct datagram d;
 
-	(void)state;
 	rig_connect(0, PROTECTED | ORIGIN, 0);
 	d = rig_secret(WRITER);
 	assert_true(rig_arrives(d));
@@ -58,25 +55,23 @@ static void the_count_of_macs_must_fit_the_footer(void **state)
 }
 
 /* The bytes that the footer lacks still stand behind it. */
-static void a_footer_must_be_whole(void **state)
+static void a_footer_must_be_whole(void **)
 {
 	struct datagram d;
 
-	(void)state;
 	rig_connect(0, PROTECTED, 0);
 	d = rig_secret(WRITER);
 	d.bytes[d.length - FOOTER_BYTES - 2] = 4;
 	assert_false(rig_arrives(d));
 }
 
-static void counts_in_a_message_are_limited(void **state)
+static void counts_in_a_message_are_limited(void **)
 {
 	static struct {
 		struct message m;
 		struct token more[2];
 	} parsed;
 
-	(void)state;
 	for (int i = 0; i < 3; i++) {
 		const uint32_t tokens = TOKENS_MAX + (i == 1),
 			       properties = PROPERTIES_MAX + (i == 2);
@@ -128,9 +123,8 @@ static bool takes_key(uint32_t kind, size_t bytes)
 	return table_find(&rig_peer(1)->by_key, number_row(id)) != NULL;
 }
 
-static void a_key_needs_a_known_kind_and_its_length(void **state)
+static void a_key_needs_a_known_kind_and_its_length(void **)
 {
-	(void)state;
 	rig_connect(0, ENCRYPT, 0);
 	assert_true(takes_key(AES256_GCM, 32));
 	assert_true(takes_key(AES128_GCM, 16));
@@ -140,11 +134,10 @@ static void a_key_needs_a_known_kind_and_its_length(void **state)
 	assert_false(takes_key(AES256_GCM + 2, 32));
 }
 
-static void a_handshake_message_has_a_largest_size(void **state)
+static void a_handshake_message_has_a_largest_size(void **)
 {
 	struct apus_wire_submessage m = {.id = APUS_WIRE_DATA_FRAG};
 
-	(void)state;
 	rig_start();
 	assert_null(rig_receive(1, 0, &nodes[0].announcement));
 	for (uint32_t extra = 2; extra-- > 0;) {
@@ -161,9 +154,8 @@ static void a_handshake_message_has_a_largest_size(void **state)
 	}
 }
 
-static void a_challenge_and_a_public_value_have_their_sizes(void **state)
+static void a_challenge_and_a_public_value_have_their_sizes(void **)
 {
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		struct message m;
 

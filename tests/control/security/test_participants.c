@@ -35,9 +35,8 @@ void *__real_dlsym(void *library, const char *name);
 void *__wrap_dlopen(const char *path, int flags);
 const void *__wrap_dlsym(void *library, const char *name);
 
-void *__wrap_dlopen(const char *path, int flags)
+void *__wrap_dlopen(const char *path, int)
 {
-	(void)flags;
 	return next_plugin && strstr(path, APUS_SEC_LIBRARY) ? &misused : NULL;
 }
 
@@ -142,9 +141,8 @@ static void exchange(const struct pairing *p, int32_t count)
 	}
 }
 
-static void a_missing_file_or_library_stops_the_participant(void **state)
+static void a_missing_file_or_library_stops_the_participant(void **)
 {
-	(void)state;
 	next_plugin = NULL;
 	assert_int_equal(create("enclaves/a", NULL, NULL, &sender), APUS_ENOTSUP);
 	assert_non_null(strstr(why, "libapus0-security"));
@@ -157,11 +155,10 @@ static void a_missing_file_or_library_stops_the_participant(void **state)
 	assert_non_null(strstr(why, "permissions.p7s"));
 }
 
-static void enforced_security_needs_an_enclave(void **state)
+static void enforced_security_needs_an_enclave(void **)
 {
 	int rc[3];
 
-	(void)state;
 	setenv("ROS_SECURITY_ENABLE", "true", true);
 	setenv("ROS_SECURITY_STRATEGY", "Enforce", true);
 	setenv("ROS_SECURITY_KEYSTORE", ".", true);
@@ -176,12 +173,11 @@ static void enforced_security_needs_an_enclave(void **state)
 	assert_non_null(sender->security);
 }
 
-static void samples_cost_no_allocation(void **state)
+static void samples_cost_no_allocation(void **)
 {
 	unsigned long count;
 	struct pairing p;
 
-	(void)state;
 	rig_govern(PROTECTED, ENCRYPT, ENCRYPT); /* as sros2 has it */
 	start(NULL, NULL);
 	p = match("Topic", APUS_INFINITE_NS);
@@ -233,12 +229,11 @@ static bool knows(const struct apus_guid *guid)
 	return is_known;
 }
 
-static void plain_discovery_cannot_change_a_protected_topic(void **state)
+static void plain_discovery_cannot_change_a_protected_topic(void **)
 {
 	struct pairing old, new;
 	struct apus_guid guid;
 
-	(void)state;
 	start(NULL, NULL);
 	old = match("Old", APUS_INFINITE_NS);
 	pthread_mutex_lock(&sender->lock);
@@ -263,12 +258,11 @@ static struct apus_sec *create_with_plain_liveliness(const struct apus_sec_confi
 	return s;
 }
 
-static void a_plain_assertion_keeps_no_writer_alive(void **state)
+static void a_plain_assertion_keeps_no_writer_alive(void **)
 {
 	struct apus_liveliness_status status = {0};
 	struct pairing p;
 
-	(void)state;
 	misused.create = create_with_plain_liveliness;
 	start(NULL, NULL);
 	p = match("Topic", 300 * APUS_NS_PER_MS);
@@ -299,12 +293,11 @@ static uint32_t key_id_of(struct apus_reader *reader)
 	return id;
 }
 
-static void both_sides_check_a_change_of_partition(void **state)
+static void both_sides_check_a_change_of_partition(void **)
 {
 	struct pairing p;
 	uint32_t key_id;
 
-	(void)state;
 	rig_replace("enclaves/a/permissions.xml", "<partition>*", "<partition>Open");
 	KEYS("sign", ".", "a");
 	start(NULL, NULL);
@@ -335,21 +328,18 @@ static int route_with(const char *name, const char *value)
 	return route.data_reason;
 }
 
-static void one_user_has_shared_memory(void **state)
+static void one_user_has_shared_memory(void **)
 {
-	(void)state;
 	assert_int_equal(route_with("shm.group", ""), APUS_ROUTE_SHM);
 }
 
-static void one_host_needs_no_network(void **state)
+static void one_host_needs_no_network(void **)
 {
-	(void)state;
 	assert_int_equal(route_with("multicast", "off"), APUS_ROUTE_SHM);
 }
 
-static void a_group_of_users_has_none(void **state)
+static void a_group_of_users_has_none(void **)
 {
-	(void)state;
 	assert_int_not_equal(route_with("shm.group", getgrgid(getegid())->gr_name), APUS_ROUTE_SHM);
 	assert_non_null(strstr(sender->shm_status->refusal, "other users"));
 }
@@ -371,11 +361,10 @@ static bool allows_all(struct apus_sec *s, const struct apus_sec_endpoint *e, ch
 }
 
 /* The sender checks nothing, so the receiver must end the match, whichever side loses the topic. */
-static void new_permissions_end_and_restore_matches(void **state)
+static void new_permissions_end_and_restore_matches(void **)
 {
 	struct pairing kept, lost;
 
-	(void)state;
 	misused.allows = allows_all;
 	start(NULL, NULL);
 	kept = match("Kept", APUS_INFINITE_NS);
@@ -406,7 +395,7 @@ static struct apus_shm_log_memory *keep_log(struct apus_reader *reader)
 	return log;
 }
 
-static void a_log_has_only_the_samples_of_its_match(void **state)
+static void a_log_has_only_the_samples_of_its_match(void **)
 {
 	struct apus_reader_options o = {sizeof(o), "Lost", &apus_shape_type,
 					.filter_expression = "x < 3"};
@@ -415,7 +404,6 @@ static void a_log_has_only_the_samples_of_its_match(void **state)
 	struct apus_reader *selective;
 	struct pairing p;
 
-	(void)state;
 	start("shm.group", "");
 	assert_int_equal(create("enclaves/a", "shm.group", "", &third), 0);
 	p = match("Lost", APUS_INFINITE_NS);
@@ -449,12 +437,11 @@ static int sees_filter(struct apus_reader *reader)
 	return result;
 }
 
-static void a_filter_goes_only_to_those_who_may_write(void **state)
+static void a_filter_goes_only_to_those_who_may_write(void **)
 {
 	static const char *const topics[] = {"Open", "Closed"};
 	struct apus_reader *readers[2];
 
-	(void)state;
 	rig_replace("enclaves/a/permissions.xml", "<topic>*", "<topic>Open");
 	KEYS("sign", ".", "a");
 	start(NULL, NULL);

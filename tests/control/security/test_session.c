@@ -16,9 +16,8 @@
 
 static const struct span secret = {(const uint8_t *)SECRET, sizeof(SECRET)};
 
-static void each_kind_stops_clear_changed_and_cut_samples(void **state)
+static void each_kind_stops_clear_changed_and_cut_samples(void **)
 {
-	(void)state;
 	for (int i = 0; i < 10; i++) {
 		const uint8_t kind = (uint8_t)(i % 4 * 2 + 1);
 		struct datagram good, d;
@@ -41,7 +40,7 @@ static void each_kind_stops_clear_changed_and_cut_samples(void **state)
 	}
 }
 
-static void no_kind_of_submessage_passes_in_clear(void **state)
+static void no_kind_of_submessage_passes_in_clear(void **)
 {
 	static const uint8_t ids[] = {APUS_WIRE_DATA,      APUS_WIRE_DATA_FRAG,
 				      APUS_WIRE_HEARTBEAT, APUS_WIRE_HEARTBEAT_FRAG,
@@ -49,7 +48,6 @@ static void no_kind_of_submessage_passes_in_clear(void **state)
 				      APUS_WIRE_PING,      APUS_WIRE_ACKNACK,
 				      APUS_WIRE_NACK_FRAG, APUS_WIRE_PROBE};
 
-	(void)state;
 	rig_connect(0, SIGN, 0);
 	for (size_t i = 0; i < sizeof(ids); i++) {
 		const int from = ids[i] == APUS_WIRE_ACKNACK || ids[i] == APUS_WIRE_NACK_FRAG;
@@ -66,9 +64,8 @@ static void no_kind_of_submessage_passes_in_clear(void **state)
 }
 
 /* Tokens create an endpoint before discovery has checked it, and before its rule is known. */
-static void an_unmatched_endpoint_passes_nothing(void **state)
+static void an_unmatched_endpoint_passes_nothing(void **)
 {
-	(void)state;
 	rig_connect(0, SIGN, 0);
 	assert_non_null(pair_get(nodes[1].s, table_find(&nodes[1].s->locals, number_row(READER)),
 				 rig_peer(1), WRITER + 0x100));
@@ -78,9 +75,8 @@ static void an_unmatched_endpoint_passes_nothing(void **state)
 	assert_false(rig_arrives(rig_secret(WRITER)));
 }
 
-static void a_stranger_passes_nothing(void **state)
+static void a_stranger_passes_nothing(void **)
 {
-	(void)state;
 	rig_govern(0, 0, 0);
 	rig_start();
 	assert_null(rig_receive(1, 0, &nodes[0].announcement));
@@ -89,12 +85,11 @@ static void a_stranger_passes_nothing(void **state)
 	assert_true(rig_arrives(rig_sample(0, 0x3c2, secret)));
 }
 
-static void only_a_protected_message_has_a_number(void **state)
+static void only_a_protected_message_has_a_number(void **)
 {
 	struct datagram d, sample;
 	const struct apus_dp_rx *rx;
 
-	(void)state;
 	rig_connect(SIGN, 0, 0);
 	rig_peer(1)->vendor = APUS_WIRE_VENDOR_CYCLONE; /* its plain SEDP passes in clear */
 	d = sample = rig_sample(0, 0x3c2, secret);
@@ -105,7 +100,7 @@ static void only_a_protected_message_has_a_number(void **state)
 	assert_int_equal(rx->bytes[20], APUS_WIRE_DATA);
 }
 
-static void an_announcement_cannot_end_or_move_a_session(void **state)
+static void an_announcement_cannot_end_or_move_a_session(void **)
 {
 	const struct apus_wire_data_out disposal = {
 		.writer = {EID_SPDP_WRITER},
@@ -116,7 +111,6 @@ static void an_announcement_cannot_end_or_move_a_session(void **state)
 	struct apus_wire_builder b;
 	struct datagram d;
 
-	(void)state;
 	rig_connect(0, SIGN, 0);
 	apus_wire_begin(&b, d.bytes, sizeof(d.bytes), &nodes[0].s->prefix);
 	assert_int_equal(apus_wire_data(&b, &disposal), 0);
@@ -141,11 +135,10 @@ static void an_announcement_cannot_end_or_move_a_session(void **state)
 	((struct remote *)table_find(&rig_peer(1)->remotes, number_row(WRITER)))->eid = WRITER;
 }
 
-static void a_peer_cannot_choose_less_protection(void **state)
+static void a_peer_cannot_choose_less_protection(void **)
 {
 	const struct apus_guid *reader;
 
-	(void)state;
 	for (int layer = 0; layer < 2; layer++) {
 		rig_connect(0, ENCRYPT, ENCRYPT);
 		(layer ? rig_local(WRITER)->payload_key : rig_local(WRITER)->key)->material.kind =
@@ -170,12 +163,11 @@ static void a_peer_cannot_choose_less_protection(void **state)
 	assert_false(rig_arrives(rig_secret(0x3c2))); /* plain SEDP */
 }
 
-static void a_key_speaks_only_for_its_endpoint(void **state)
+static void a_key_speaks_only_for_its_endpoint(void **)
 {
 	struct datagram clear, d, good;
 	struct apus_wire_builder b;
 
-	(void)state;
 	rig_connect(0, ENCRYPT, 0);
 	rig_match(WRITER + 0x100, READER);
 	for (uint32_t eid = WRITER; eid <= WRITER + 0x100; eid += 0x100) {
@@ -197,11 +189,10 @@ static void a_key_speaks_only_for_its_endpoint(void **state)
 	}
 }
 
-static void nonces_differ_between_lanes_repairs_and_sides(void **state)
+static void nonces_differ_between_lanes_repairs_and_sides(void **)
 {
 	struct datagram clear, d[3];
 
-	(void)state;
 	rig_connect(ENCRYPT, 0, 0);
 	clear = rig_sample(0, WRITER, secret);
 	for (int i = 0; i < 3; i++)
@@ -213,12 +204,11 @@ static void nonces_differ_between_lanes_repairs_and_sides(void **state)
 		    31);
 }
 
-static void a_restart_has_new_keys_and_a_forked_child_sends_nothing(void **state)
+static void a_restart_has_new_keys_and_a_forked_child_sends_nothing(void **)
 {
 	struct material first;
 	int status;
 
-	(void)state;
 	rig_connect(0, ENCRYPT, 0);
 	first = rig_local(WRITER)->key->material;
 	rig_connect(0, ENCRYPT, 0);
@@ -231,9 +221,8 @@ static void a_restart_has_new_keys_and_a_forked_child_sends_nothing(void **state
 	assert_true(rig_arrives(rig_secret(WRITER)));
 }
 
-static void openssl_opens_what_the_cipher_seals(void **state)
+static void openssl_opens_what_the_cipher_seals(void **)
 {
-	(void)state;
 	for (uint32_t kind = AES128_GMAC; kind <= AES256_GCM; kind++) {
 		const struct material m = {kind, 1, "salt", "master"};
 		const int size = (int)key_bytes_of(kind);
@@ -257,13 +246,12 @@ static void openssl_opens_what_the_cipher_seals(void **state)
 	}
 }
 
-static void invalid_diffie_hellman_values_are_refused(void **state)
+static void invalid_diffie_hellman_values_are_refused(void **)
 {
 	static const uint8_t off_curve[65] = {4, 1}, small[] = {0, 1, 2};
 	struct span value = {0};
 	uint8_t shared[SECRET_BYTES];
 
-	(void)state;
 	for (int is_modp = 0; is_modp < 2; is_modp++) {
 		EVP_PKEY *key = agreement_begin(is_modp, &value);
 
@@ -277,9 +265,8 @@ static void invalid_diffie_hellman_values_are_refused(void **state)
 	free((void *)value.at);
 }
 
-static void a_certificate_needs_its_key_and_its_guid(void **state)
+static void a_certificate_needs_its_key_and_its_guid(void **)
 {
-	(void)state;
 	for (int i = 0; i < 4; i++) {
 		struct apus_sec *liar;
 		struct enclave *other;
@@ -321,9 +308,8 @@ static bool start_recording(size_t lost)
 	return rig_run();
 }
 
-static void any_lost_datagram_is_repeated(void **state)
+static void any_lost_datagram_is_repeated(void **)
 {
-	(void)state;
 	assert_true(start_recording(SIZE_MAX));
 	for (size_t lost = recorded_count; lost-- > 0;) {
 		(void)start_recording(lost);
@@ -333,9 +319,8 @@ static void any_lost_datagram_is_repeated(void **state)
 	}
 }
 
-static void only_a_completed_handshake_replaces_a_session(void **state)
+static void only_a_completed_handshake_replaces_a_session(void **)
 {
-	(void)state;
 	for (int forgets = 0; forgets < 2; forgets++) {
 		assert_true(start_recording(SIZE_MAX));
 		rig_meddle = NULL;
@@ -367,9 +352,8 @@ static void lose_all_but_count_departures(struct datagram *d)
 	d->length = 0;
 }
 
-static void a_silent_fast_dds_peer_is_told_once_to_forget_us(void **state)
+static void a_silent_fast_dds_peer_is_told_once_to_forget_us(void **)
 {
-	(void)state;
 	for (size_t is_fast_dds = 0; is_fast_dds < 2; is_fast_dds++) {
 		rig_start();
 		rig_meddle = lose_reply;
@@ -384,11 +368,10 @@ static void a_silent_fast_dds_peer_is_told_once_to_forget_us(void **state)
 	}
 }
 
-static void answers_to_an_old_challenge_are_ignored(void **state)
+static void answers_to_an_old_challenge_are_ignored(void **)
 {
 	uint8_t challenge[SECRET_BYTES];
 
-	(void)state;
 	assert_true(start_recording(SIZE_MAX));
 	memcpy(challenge, rig_peer(1)->challenge, sizeof(challenge));
 	for (int i = 0; i < 2; i++)
@@ -410,11 +393,10 @@ static void answers_to_an_old_challenge_are_ignored(void **state)
 }
 
 /* Both directions of the key exchange have one key, and no tag covers the sender's GUID. */
-static void a_reflected_key_message_is_rejected(void **state)
+static void a_reflected_key_message_is_rejected(void **)
 {
 	size_t count = 0;
 
-	(void)state;
 	assert_true(start_recording(SIZE_MAX));
 	rig_meddle = NULL;
 	for (struct datagram *d = recorded; d < recorded + recorded_count; d++) {
@@ -432,9 +414,8 @@ static void a_reflected_key_message_is_rejected(void **state)
 	assert_true(count > 0);
 }
 
-static void the_signed_announcement_must_fit_the_peer_and_our_governance(void **state)
+static void the_signed_announcement_must_fit_the_peer_and_our_governance(void **)
 {
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		struct span signed_copy;
 		const uint8_t *at;
@@ -451,9 +432,8 @@ static void the_signed_announcement_must_fit_the_peer_and_our_governance(void **
 	}
 }
 
-static void the_private_key_is_not_sent_even_from_a_combined_file(void **state)
+static void the_private_key_is_not_sent_even_from_a_combined_file(void **)
 {
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		const char *folder = i ? "enclaves/b" : "enclaves/a";
 		char *key = load_text(path_in(folder, "key.pem").text), text[1024];
@@ -470,14 +450,13 @@ static void the_private_key_is_not_sent_even_from_a_combined_file(void **state)
 	}
 }
 
-static void remote_endpoints_need_permission_and_our_governance(void **state)
+static void remote_endpoints_need_permission_and_our_governance(void **)
 {
 	static const uint8_t plain[] = {0, 3, 0, 0, 1, 0, 0, 0};
 	static const uint8_t unprotected[] = {0, 3,   0, 0, 4, 16,  8, 0, 0, 0,
 					      0, 128, 0, 0, 0, 128, 1, 0, 0, 0};
 	struct apus_sec_endpoint e = {.is_writer = true, .topic = "Topic"};
 
-	(void)state;
 	rig_replace("enclaves/a/permissions.xml", "<topic>*", "<topic>Topic");
 	rig_replace("enclaves/b/permissions.xml", "<topic>*", "<topic>Topic");
 	KEYS("sign", ".", "a", "b");
@@ -492,11 +471,10 @@ static void remote_endpoints_need_permission_and_our_governance(void **state)
 	assert_false(apus_sec_plugin_1.permits(nodes[1].s, &e, plain, sizeof(plain)));
 }
 
-static void strangers_cost_bounded_memory_and_traffic(void **state)
+static void strangers_cost_bounded_memory_and_traffic(void **)
 {
 	struct datagram d;
 
-	(void)state;
 	rig_start();
 	d = nodes[1].announcement;
 	for (uint32_t i = 0; i < 1000; i++) {
@@ -511,9 +489,8 @@ static void strangers_cost_bounded_memory_and_traffic(void **state)
 	assert_int_equal(nodes[0].s->peers.count, 0);
 }
 
-static void strangers_cost_bounded_public_key_operations(void **state)
+static void strangers_cost_bounded_public_key_operations(void **)
 {
-	(void)state;
 	for (int at = 0; at < 2; at++) {
 		rig_start();
 		nodes[at].s->spare_checks = 0;
@@ -534,11 +511,10 @@ static void lose_a_third(struct datagram *d)
 		d->length = 0;
 }
 
-static void long_permissions_cross_a_lossy_link(void **state)
+static void long_permissions_cross_a_lossy_link(void **)
 {
 	static char padding[200000];
 
-	(void)state;
 	for (char *at = stpcpy(padding, "<dds>"); at < padding + sizeof(padding) - 100;)
 		at += sprintf(at, "<!-- %80td -->\n", at - padding);
 	rig_replace("enclaves/a/permissions.xml", "<dds>", padding);
@@ -552,9 +528,8 @@ static void long_permissions_cross_a_lossy_link(void **state)
 	assert_in_range(nodes[0].sent_bytes, sizeof(padding), 8 * sizeof(padding));
 }
 
-static void participants_of_another_ca_delay_no_handshake(void **state)
+static void participants_of_another_ca_delay_no_handshake(void **)
 {
-	(void)state;
 	for (int has_hint = 0; has_hint < 2; has_hint++) {
 		struct datagram d;
 		uint8_t *hint;
@@ -574,13 +549,12 @@ static void participants_of_another_ca_delay_no_handshake(void **state)
 	}
 }
 
-static void each_peer_has_its_own_key_for_subscriptions(void **state)
+static void each_peer_has_its_own_key_for_subscriptions(void **)
 {
 	const struct apus_prefix third = {{3}};
 	const struct apus_wire_data_out data = {
 		{0}, {EID_SECURE_SUBSCRIPTIONS}, 1, secret.at, sizeof(SECRET)};
 
-	(void)state;
 	rig_connect(0, ENCRYPT, 0);
 	assert_non_null(pair_get(nodes[0].s, rig_local(EID_SECURE_SUBSCRIPTIONS),
 				 peer_create(nodes[0].s, &third),

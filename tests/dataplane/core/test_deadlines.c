@@ -67,14 +67,13 @@ static void open_deadlines(struct apus_dp_deadlines *d, uint32_t count, int64_t 
 	apus_dp_deadlines_set_period(d, period_ns, (struct apus_mono){0});
 }
 
-static void agrees_with_a_scan(void **state)
+static void agrees_with_a_scan(void **)
 {
 	struct apus_dp_deadline model[COUNT] = {0};
 	struct apus_mono now = {1000};
 	struct apus_dp_deadlines d;
 	int64_t period = 50;
 
-	(void)state;
 	open_deadlines(&d, COUNT, period);
 	for (int step = 0; step < 200000; step++) {
 		uint32_t what = any(1000), i = any(1 + any(COUNT));
@@ -109,12 +108,11 @@ static uint32_t depth_of(const struct apus_dp_deadlines *d, uint32_t at)
 	return 1 + (left > right ? left : right);
 }
 
-static void the_tree_is_shallow_for_sorted_input(void **state)
+static void the_tree_is_shallow_for_sorted_input(void **)
 {
 	const uint32_t count = 100000;
 	struct apus_dp_deadlines d;
 
-	(void)state;
 	open_deadlines(&d, count, APUS_NS_PER_SEC);
 	for (uint32_t i = 0; i < count; i++)
 		apus_dp_deadlines_activity(&d, i, (struct apus_mono){1 + i});

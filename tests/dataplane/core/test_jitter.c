@@ -24,9 +24,8 @@ static void expect(int64_t gap_ns, int64_t poll_ns)
 	assert_int_equal(apus_counter_get(&jitter.poll.shown_ns), poll_ns);
 }
 
-static void a_peak_shows_for_one_to_two_intervals(void **state)
+static void a_peak_shows_for_one_to_two_intervals(void **)
 {
-	(void)state;
 	poll_for(1, 0, 10);
 	expect(0, 10);
 	poll_for(1, 7 * APUS_NS_PER_MS, 900);

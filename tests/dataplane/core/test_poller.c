@@ -41,7 +41,7 @@ static struct apus_dp_poller after(const char *story)
 	return play((struct apus_dp_poller){0}, story);
 }
 
-static void every_transition_is_in_the_table(void **state)
+static void every_transition_is_in_the_table(void **)
 {
 	/* A blank stands for an event that such a worker cannot have. */
 	/* clang-format off */
@@ -75,7 +75,6 @@ static void every_transition_is_in_the_table(void **state)
 	};
 	/* clang-format on */
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++)
 		for (size_t e = 0; events[e]; e++) {
 			struct apus_dp_poller p = after(rows[i].story);
@@ -97,11 +96,10 @@ static int64_t patience_ns(const char *story, uint32_t thread)
 	return apus_dp_poller_patience(&p, thread, now).ns - now.ns;
 }
 
-static void a_wait_leaves_the_worker_to_a_busy_loop(void **state)
+static void a_wait_leaves_the_worker_to_a_busy_loop(void **)
 {
 	struct apus_dp_poller p = after("p");
 
-	(void)state;
 	assert_int_equal(patience_ns("p*", OTHER), 0);
 	assert_int_equal(patience_ns("p*p", OTHER), 640 * APUS_NS_PER_US);
 	assert_int_equal(patience_ns("p*p", OWNER), 0);
@@ -114,11 +112,10 @@ static void a_wait_leaves_the_worker_to_a_busy_loop(void **state)
 	assert_int_equal(apus_dp_poller_patience(&p, OTHER, now).ns - now.ns, 25 * APUS_NS_PER_MS);
 }
 
-static void others_step_in_when_a_poll_or_take_is_late(void **state)
+static void others_step_in_when_a_poll_or_take_is_late(void **)
 {
 	struct apus_dp_poller p = after("ppppp");
 
-	(void)state;
 	assert_int_equal(apus_dp_poller_late_ns(&p) - now.ns, APUS_DP_LATE_NS);
 	assert_int_equal(now.ns - p.since.ns, APUS_NS_PER_US);
 	p = after("p-p");

@@ -28,11 +28,10 @@ static int run(struct apus_dp_slip *slip, int64_t plain_ns, int64_t slipping_ns)
 	return slips * 1000 / TAKES;
 }
 
-static void slips_only_while_it_pays(void **state)
+static void slips_only_while_it_pays(void **)
 {
 	struct apus_dp_slip slip = {0};
 
-	(void)state;
 	assert_int_equal(run(&slip, 1000, 500), 0);
 	assert_in_range(run(&slip, 150, 60), 950, 1000);
 	assert_in_range(run(&slip, 100, 100), 0, 8); /* paced by its application */

@@ -35,12 +35,11 @@ static void push(uint32_t *places, int i)
 		places[i] = ++last_place;
 }
 
-static void forgetting_keeps_the_order_of_the_others(void **state)
+static void forgetting_keeps_the_order_of_the_others(void **)
 {
 	struct apus_dp_target target;
 	unsigned seed = 1;
 
-	(void)state;
 	apus_dp_target_init(&target, -1);
 	for (int step = 0; step < STEPS; step++) {
 		const int what = rand_r(&seed) % 32;

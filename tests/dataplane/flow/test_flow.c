@@ -46,9 +46,8 @@ static int64_t settle(int64_t bytes_per_ms, int64_t delay_ms, int64_t queue_byte
 	return sum / 400;
 }
 
-static void the_window_fits_the_link(void **state)
+static void the_window_fits_the_link(void **)
 {
-	(void)state;
 	assert_in_range(settle(12500, 50, INT32_MAX, 0), 625000, 625000 * 5 / 4);
 	assert_in_range(settle(12500, 50, INT32_MAX, 10), 625000, 625000 * 5 / 4);
 	assert_int_equal(settle(1250, 1, INT32_MAX, 0), APUS_DP_WINDOW_MIN_BYTES);
@@ -56,11 +55,10 @@ static void the_window_fits_the_link(void **state)
 	assert_in_range(settle(125000, 1, 50000, 0), 120000, 175000 * 115 / 100);
 }
 
-static void the_payload_share_leaves_out_the_overhead_of_each_sample(void **state)
+static void the_payload_share_leaves_out_the_overhead_of_each_sample(void **)
 {
 	struct apus_dp_congestion c;
 
-	(void)state;
 	apus_dp_congestion_init(&c);
 	apus_dp_congestion_update(
 		&c, &(struct apus_dp_feedback){.bytes = 64000, .samples_per_byte = 1.0 / (24 + 40)},
@@ -78,11 +76,10 @@ static void answer(struct apus_dp_congestion *c, int64_t now_ms, int64_t there_m
 	apus_dp_congestion_update(c, &f, (struct apus_mono){now_ms * MS});
 }
 
-static void a_stall_of_the_reader_leaves_the_timeout_short(void **state)
+static void a_stall_of_the_reader_leaves_the_timeout_short(void **)
 {
 	struct apus_dp_congestion c;
 
-	(void)state;
 	apus_dp_congestion_init(&c);
 	answer(&c, 1000, 500, 1);
 	answer(&c, 1010, 1, 1);
@@ -91,11 +88,10 @@ static void a_stall_of_the_reader_leaves_the_timeout_short(void **state)
 	assert_in_range(apus_dp_congestion_timeout(&c, 0), 2 * MS, 20 * MS);
 }
 
-static void only_answers_that_stay_late_space_the_requests(void **state)
+static void only_answers_that_stay_late_space_the_requests(void **)
 {
 	struct apus_dp_congestion c;
 
-	(void)state;
 	apus_dp_congestion_init(&c);
 	answer(&c, 1000, 1, 1);
 	for (int i = 0; i < 8; i++)
@@ -105,11 +101,10 @@ static void only_answers_that_stay_late_space_the_requests(void **state)
 	assert_true(c.ask_pause_ns > 0);
 }
 
-static void a_short_path_is_congested_by_a_lasting_queue_but_not_paced(void **state)
+static void a_short_path_is_congested_by_a_lasting_queue_but_not_paced(void **)
 {
 	struct apus_dp_congestion c;
 
-	(void)state;
 	apus_dp_congestion_init(&c);
 	answer(&c, 1000, 1, 1);
 	answer(&c, 1100, 10, 1);
@@ -136,35 +131,32 @@ static struct apus_dp_path *congested_path(struct apus_dp_paths *paths, uint16_t
 	return path;
 }
 
-static void a_slow_process_and_another_traffic_class_stay_out_of_a_pool(void **state)
+static void a_slow_process_and_another_traffic_class_stay_out_of_a_pool(void **)
 {
 	static struct apus_dp_paths paths;
 	const struct apus_mono now = {APUS_NS_PER_SEC};
 
-	(void)state;
 	congested_path(&paths, 1, 0, 10);
 	assert_false(apus_dp_path_regroup(&paths, congested_path(&paths, 2, 0, 50), now));
 	assert_false(apus_dp_path_regroup(&paths, congested_path(&paths, 3, 0xb8, 10), now));
 	assert_true(apus_dp_path_regroup(&paths, congested_path(&paths, 4, 0, 10), now));
 }
 
-static void a_new_pool_does_not_dissolve_at_its_first_answer(void **state)
+static void a_new_pool_does_not_dissolve_at_its_first_answer(void **)
 {
 	static struct apus_dp_paths paths;
 	const struct apus_mono now = {APUS_NS_PER_SEC};
 	struct apus_dp_path *path = congested_path(&paths, 1, 0, 10);
 
-	(void)state;
 	congested_path(&paths, 2, 0, 10);
 	assert_true(apus_dp_path_regroup(&paths, path, now));
 	assert_false(apus_dp_path_regroup(&paths, apus_dp_path_to(&paths, &path->addr), now));
 }
 
-static void merged_flights_end_with_the_later_one(void **state)
+static void merged_flights_end_with_the_later_one(void **)
 {
 	struct apus_dp_flights f = {0};
 
-	(void)state;
 	for (int64_t stamp = 1; stamp <= 40; stamp++)
 		apus_dp_flights_add(&f, &(struct apus_dp_flight){
 						{3 * stamp, 0}, {3 * stamp, 5}, stamp, 100, 1});
@@ -177,13 +169,12 @@ static void merged_flights_end_with_the_later_one(void **state)
 			 0);
 }
 
-static void subflows_queue_by_priority_and_in_turn(void **state)
+static void subflows_queue_by_priority_and_in_turn(void **)
 {
 	static const int32_t priorities[] = {0, 5, 0, -1, 5, 9}, order[] = {5, 1, 4, 0, 2, 3};
 	struct apus_dp_subflow subflows[6];
 	struct apus_dp_path path = {0};
 
-	(void)state;
 	for (int i = 0; i < 6; i++) {
 		subflows[i] = (struct apus_dp_subflow){.path = &path, .priority = priorities[i]};
 		apus_dp_subflow_enqueue(&subflows[i]);
@@ -195,25 +186,23 @@ static void subflows_queue_by_priority_and_in_turn(void **state)
 	assert_null(path.queue);
 }
 
-static void a_path_in_use_keeps_its_address(void **state)
+static void a_path_in_use_keeps_its_address(void **)
 {
 	static struct apus_dp_paths paths;
 	const struct apus_dp_addr first = apus_dp_addr_v4((uint8_t[]){127, 0, 0, 1}, 1);
 	struct apus_dp_path *kept = apus_dp_path_to(&paths, &first);
 
-	(void)state;
 	kept->subflow_count = 1;
 	for (struct apus_dp_addr addr = first; ++addr.port < 3 * APUS_DP_PATHS_MAX;)
 		assert_true(apus_dp_addr_equal(&apus_dp_path_to(&paths, &addr)->addr, &addr));
 	assert_ptr_equal(apus_dp_path_to(&paths, &first), kept);
 }
 
-static void addresses_beyond_the_table_spread_over_its_paths(void **state)
+static void addresses_beyond_the_table_spread_over_its_paths(void **)
 {
 	static struct apus_dp_paths paths;
 	struct apus_dp_addr addr = apus_dp_addr_v4((uint8_t[]){127, 0, 0, 1}, 0);
 
-	(void)state;
 	while (++addr.port <= 3 * APUS_DP_PATHS_MAX)
 		apus_dp_path_to(&paths, &addr)->subflow_count++;
 	for (uint32_t i = 0; i < APUS_DP_PATHS_MAX; i++)

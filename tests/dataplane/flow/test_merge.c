@@ -48,9 +48,8 @@ static void arrive(uint8_t path, uint32_t number, uint32_t length)
 		deliver(&worker, bytes, length, NULL, now());
 }
 
-static int reset(void **state)
+static int reset(void **)
 {
-	(void)state;
 	memset(&merger, 0, sizeof(merger));
 	memset(is_lost, 0, sizeof(is_lost));
 	step = longest = delivered = 0;
@@ -80,12 +79,11 @@ static int run(int64_t skew, uint32_t length)
 	return brought;
 }
 
-static void unequal_delays_and_loss(void **state)
+static void unequal_delays_and_loss(void **)
 {
 	unsigned seed = 1;
 	int brought;
 
-	(void)state;
 	for (int i = 0; i < 2 * (COUNT - 1); i++)
 		is_lost[i % 2][i / 2] = rand_r(&seed) % 100 == 0;
 	is_lost[0][0] = is_lost[0][77] = is_lost[1][77] = true;
@@ -97,9 +95,8 @@ static void unequal_delays_and_loss(void **state)
 	assert_in_range(longest, 500, 503);
 }
 
-static void each_network_fails_in_turn(void **state)
+static void each_network_fails_in_turn(void **)
 {
-	(void)state;
 	memset(&is_lost[0][1000], true, 5000);
 	memset(&is_lost[1][9000], true, 5000);
 	run(500, 100);
@@ -107,9 +104,8 @@ static void each_network_fails_in_turn(void **state)
 	assert_int_equal(longest, 500);
 }
 
-static void a_dead_network_delays_one_hole_only(void **state)
+static void a_dead_network_delays_one_hole_only(void **)
 {
-	(void)state;
 	memset(is_lost[1], true, COUNT);
 	is_lost[0][10] = true;
 	run(0, 100);
@@ -118,17 +114,15 @@ static void a_dead_network_delays_one_hole_only(void **state)
 	assert_int_equal(delivered, COUNT);
 }
 
-static void a_full_ring_gives_the_hole_up(void **state)
+static void a_full_ring_gives_the_hole_up(void **)
 {
-	(void)state;
 	is_lost[0][10] = true;
 	run(500, APUS_DP_DATAGRAM_MAX_BYTES);
 	assert_int_equal(delivered, COUNT - 1);
 }
 
-static void a_flow_recovers_from_a_forged_number(void **state)
+static void a_flow_recovers_from_a_forged_number(void **)
 {
-	(void)state;
 	arrive(0, 1000000, 100);
 	last = -1;
 	step += 3 * APUS_NS_PER_SEC / STEP_NS;
@@ -137,11 +131,10 @@ static void a_flow_recovers_from_a_forged_number(void **state)
 }
 
 /* The numbers have meanwhile run through more than half of their range. */
-static void a_network_that_returns_after_days_fills_holes(void **state)
+static void a_network_that_returns_after_days_fills_holes(void **)
 {
 	const uint32_t quarter = UINT32_C(1) << 30;
 
-	(void)state;
 	arrive(0, 0, 100);
 	arrive(0, 2, 100);
 	step += 2 * HOLD;

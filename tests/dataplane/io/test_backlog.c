@@ -81,11 +81,10 @@ static uint32_t draw(uint32_t bound)
 	return (state >> 8) % bound;
 }
 
-static void everything_leaves_once_and_in_order(void **state)
+static void everything_leaves_once_and_in_order(void **)
 {
 	struct fake f;
 
-	(void)state;
 	open_fake(&f, 64 * MIB, NULL);
 	f.room[0] = UINT32_MAX;
 	for (int round = 0; round < 500; round++) {
@@ -120,12 +119,11 @@ static size_t fill(struct fake *f, uint8_t host)
 	return bytes;
 }
 
-static void a_stuck_host_leaves_memory_for_others(void **state)
+static void a_stuck_host_leaves_memory_for_others(void **)
 {
 	struct apus_budget budget = {.limit_bytes = 100 * MIB};
 	struct fake f;
 
-	(void)state;
 	open_fake(&f, 6 * MIB, &budget);
 	assert_in_range(fill(&f, 1), 2 * MIB, 3 * MIB);
 	assert_in_range(fill(&f, 2), MIB, 3 * MIB / 2);
@@ -145,9 +143,8 @@ static void a_stuck_host_leaves_memory_for_others(void **state)
 	apus_dp_backlog_detach(&f.q);
 }
 
-static void count_warning(void *count, enum apus_log_level level, const char *message)
+static void count_warning(void *count, enum apus_log_level, const char *message)
 {
-	(void)level;
 	*(int *)count += strstr(message, "is slower than the writers") != NULL;
 }
 
@@ -158,14 +155,13 @@ static void flush_log(void)
 	apus_log_release();
 }
 
-static void the_first_drop_for_each_host_warns(void **state)
+static void the_first_drop_for_each_host_warns(void **)
 {
 	struct apus_budget budget = {.limit_bytes = 100 * MIB};
 	const uint8_t host = 1;
 	int count = 0;
 	struct fake f;
 
-	(void)state;
 	flush_log();
 	assert_int_equal(apus_set_log_handler(count_warning, &count, APUS_LOG_WARNING), 0);
 	assert_int_equal(apus_set_log_rate(1000, APUS_NS_PER_SEC), 0);

@@ -56,12 +56,11 @@ static void churn(struct apus_dp_pool *pool, struct apus_shm_area *view)
 	assert_true(pool->bytes < 8 << 20);
 }
 
-static void a_private_pool_reuses_its_buffers(void **state)
+static void a_private_pool_reuses_its_buffers(void **)
 {
 	struct apus_budget budget = {.limit_bytes = 1 << 30};
 	struct apus_dp_pool pool;
 
-	(void)state;
 	apus_dp_pool_init(&pool, &budget);
 	churn(&pool, NULL);
 	assert_int_equal(apus_counter_get(&budget.used_bytes), pool.bytes);
@@ -69,12 +68,11 @@ static void a_private_pool_reuses_its_buffers(void **state)
 	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
 }
 
-static void a_shared_pool_can_be_followed_but_not_written(void **state)
+static void a_shared_pool_can_be_followed_but_not_written(void **)
 {
 	struct apus_shm_area view;
 	struct apus_dp_pool pool;
 
-	(void)state;
 	assert_int_equal(apus_dp_pool_init_shared(&pool, NULL, false), 0);
 	assert_int_equal(apus_shm_area_open(&view, pool.segment.fd, 0, pool.area.max_bytes + 1),
 			 APUS_EINVAL);
@@ -124,14 +122,13 @@ static bool can_remove_pages(void)
 	return is_removed;
 }
 
-static void a_shared_pool_shrinks_until_it_is_sealed(void **state)
+static void a_shared_pool_shrinks_until_it_is_sealed(void **)
 {
 	struct apus_budget budget = {.limit_bytes = 64 << 20};
 	struct apus_dp_pool pool;
 	uint64_t mapped_bytes = 0;
 	int fd;
 
-	(void)state;
 	if (!can_remove_pages())
 		skip();
 	assert_int_equal(apus_dp_pool_init_shared(&pool, &budget, true), 0);
@@ -151,7 +148,7 @@ static void a_shared_pool_shrinks_until_it_is_sealed(void **state)
 	apus_dp_pool_fini(&pool);
 }
 
-static void many_shared_pools_have_few_descriptors(void **state)
+static void many_shared_pools_have_few_descriptors(void **)
 {
 	enum { POOLS = 300 };
 	static struct apus_dp_pool pools[POOLS];
@@ -160,7 +157,6 @@ static void many_shared_pools_have_few_descriptors(void **state)
 	const int lowest_fd = dup(0);
 	int files = 0;
 
-	(void)state;
 	close(lowest_fd);
 	for (int i = 0; i < POOLS; i++) {
 		assert_int_equal(apus_dp_pool_init_shared(&pools[i], &budget, false), 0);
@@ -187,13 +183,12 @@ static void many_shared_pools_have_few_descriptors(void **state)
 		assert_int_equal(fcntl(fd, F_GET_SEALS), -1);
 }
 
-static void at_the_budget_a_larger_buffer_serves(void **state)
+static void at_the_budget_a_larger_buffer_serves(void **)
 {
 	struct apus_budget budget = {.limit_bytes = 100000};
 	struct apus_dp_pool pool;
 	uint8_t *large;
 
-	(void)state;
 	apus_dp_pool_init(&pool, &budget);
 	assert_null(apus_dp_pool_get(&pool, APUS_DP_POOL_BYTES_MAX));
 	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
@@ -206,12 +201,11 @@ static void at_the_budget_a_larger_buffer_serves(void **state)
 	apus_dp_pool_fini(&pool);
 }
 
-static void a_fixed_pool_has_its_count(void **state)
+static void a_fixed_pool_has_its_count(void **)
 {
 	struct apus_dp_pool pool;
 	uint8_t *last = NULL;
 
-	(void)state;
 	assert_int_equal(apus_dp_pool_init_fixed(&pool, 100, 5, NULL, 0), 0);
 	for (uint32_t i = 0; i < 5; i++) {
 		last = apus_dp_pool_get(&pool, 1 + 20 * i);
@@ -225,7 +219,7 @@ static void a_fixed_pool_has_its_count(void **state)
 	apus_dp_pool_fini(&pool);
 }
 
-static void a_block_keeps_its_contents(void **state)
+static void a_block_keeps_its_contents(void **)
 {
 	struct apus_budget budget = {.limit_bytes = 1000};
 	struct apus_dp_block block = {0};
@@ -235,7 +229,6 @@ static void a_block_keeps_its_contents(void **state)
 	const struct apus_dp_array large[] = {APUS_DP_ARRAY(numbers, 4, 2), {&rows, 3, 3, 2, 2}};
 	const struct apus_dp_array huge[] = {APUS_DP_ARRAY(numbers, 400, 4)};
 
-	(void)state;
 	assert_int_equal(apus_dp_block_resize(&block, small, 2, NULL, &budget), 0);
 	numbers[1] = 7;
 	memcpy(rows, (char[]){'a', 'b', 'c', 'd'}, 4);
@@ -247,13 +240,12 @@ static void a_block_keeps_its_contents(void **state)
 	assert_int_equal(apus_counter_get(&budget.used_bytes), 0);
 }
 
-static void trimming_refunds_unused_chunks(void **state)
+static void trimming_refunds_unused_chunks(void **)
 {
 	struct apus_budget budget = {.limit_bytes = 64 << 20};
 	struct apus_dp_pool pool;
 	uint8_t *held[BUFFERS];
 
-	(void)state;
 	apus_dp_pool_init(&pool, &budget);
 	for (int i = 0; i < BUFFERS; i++)
 		memset(held[i] = apus_dp_pool_get(&pool, 100000), i, 100000);

@@ -372,13 +372,12 @@ static uint64_t play(const struct apus_dp_predicate *filter)
 	return delivered;
 }
 
-static void runs_equal_single_samples(void **state)
+static void runs_equal_single_samples(void **)
 {
 	struct apus_dp_predicate *filter;
 	static struct apus_member members[8];
 	uint64_t delivered = 0;
 
-	(void)state;
 	apus_set_log_handler(NULL, NULL, APUS_LOG_OFF);
 	keyless_type = apus_shape_type;
 	keyless_type.members = memcpy(members, apus_shape_type.members,

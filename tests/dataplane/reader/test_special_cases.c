@@ -22,7 +22,7 @@ static struct wire_endpoints e;
 static struct apus_dp_reader_state *s;
 static struct apus_dp_predicate *passes_all, *rejects_all;
 
-static int begin(void **state)
+static int begin(void **)
 {
 	const struct wire_options o = {.reliable = true,
 				       .keep_all = true,
@@ -30,7 +30,6 @@ static int begin(void **state)
 				       .blob_bytes = 4096,
 				       .assembly_max = 4};
 
-	(void)state;
 	wire_pair_init(&p, 1);
 	wire_set(&p, 100, 0, 0);
 	wire_endpoints_init(&p, &e, &o);
@@ -41,9 +40,8 @@ static int begin(void **state)
 	return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	apus_dp_worker_end_turn(p.b.worker);
 	wire_endpoints_fini(&p, &e);
 	wire_pair_fini(&p);
@@ -100,9 +98,8 @@ static uint64_t delivered(void)
 	return apus_counter_get(&e.reader->counters.delivered);
 }
 
-static void one_far_sample_is_not_delivered_from_a_short_history(void **state)
+static void one_far_sample_is_not_delivered_from_a_short_history(void **)
 {
-	(void)state;
 	s->net.kept = 1;
 	heartbeat(1, 0);
 	apus_dp_reader_ping(s, &(struct apus_wire_ping){0}, (struct apus_mono){0});
@@ -112,9 +109,8 @@ static void one_far_sample_is_not_delivered_from_a_short_history(void **state)
 	assert_int_equal(delivered(), 1);
 }
 
-static void an_overtaken_sample_is_not_both_lost_and_delivered(void **state)
+static void an_overtaken_sample_is_not_both_lost_and_delivered(void **)
 {
-	(void)state;
 	s->net.kept = 2;
 	heartbeat(1, 0);
 	data(4);
@@ -124,18 +120,16 @@ static void an_overtaken_sample_is_not_both_lost_and_delivered(void **state)
 	assert_int_equal(delivered() + lost_on_the_way(e.reader), 4);
 }
 
-static void a_gap_of_the_group_takes_no_history_from_a_joiner(void **state)
+static void a_gap_of_the_group_takes_no_history_from_a_joiner(void **)
 {
-	(void)state;
 	heartbeat(1, 5);
 	gap(1, 6, true);
 	data(1);
 	assert_int_equal(delivered(), 1);
 }
 
-static void a_late_heartbeat_has_nothing_delivered_twice(void **state)
+static void a_late_heartbeat_has_nothing_delivered_twice(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	gap(1, 200, true);
 	data(200);
@@ -145,9 +139,8 @@ static void a_late_heartbeat_has_nothing_delivered_twice(void **state)
 	assert_int_equal(delivered(), 1);
 }
 
-static void a_heartbeat_ends_the_hole_of_a_forged_gap(void **state)
+static void a_heartbeat_ends_the_hole_of_a_forged_gap(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	gap(1, 1000000, false);
 	assert_true(apus_dp_window_has_hole(&s->net.window, 6000));
@@ -157,18 +150,16 @@ static void a_heartbeat_ends_the_hole_of_a_forged_gap(void **state)
 	assert_false(apus_dp_window_has_hole(&s->net.window, 6000));
 }
 
-static void a_heartbeat_with_an_old_count_is_ignored(void **state)
+static void a_heartbeat_with_an_old_count_is_ignored(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	apus_dp_reader_heartbeat(s, &(struct apus_wire_heartbeat){e.reader->eid, s->eid, 1, 5},
 				 p.now);
 	assert_int_equal(s->net.window.highest, 0);
 }
 
-static void a_sample_tells_what_is_gone(void **state)
+static void a_sample_tells_what_is_gone(void **)
 {
-	(void)state;
 	s->net.kept = 2;
 	/* Only a HEARTBEAT says where the reader's share begins. */
 	data(9);
@@ -182,9 +173,8 @@ static void a_sample_tells_what_is_gone(void **state)
 	assert_int_equal(s->net.window.highest, 20);
 }
 
-static void only_numbers_that_are_done_with_are_requested_again(void **state)
+static void only_numbers_that_are_done_with_are_requested_again(void **)
 {
-	(void)state;
 	data(1);
 	apus_dp_reader_ask_from(e.reader, &s->guid, 0, p.now);
 	apus_dp_reader_ask_from(e.reader, &s->guid, 3, p.now);
@@ -193,9 +183,8 @@ static void only_numbers_that_are_done_with_are_requested_again(void **state)
 	assert_int_equal(s->net.window.next, 1);
 }
 
-static void going_back_loses_nothing_from_before_the_match(void **state)
+static void going_back_loses_nothing_from_before_the_match(void **)
 {
-	(void)state;
 	s->peer = (struct apus_wire_peer){0};
 	heartbeat(500, 500);
 	data(100);
@@ -213,9 +202,8 @@ static uint64_t requests_after_a_heartbeat(apus_seq seq)
 }
 
 /* The HEARTBEATs of Fast DDS can overtake its fragments. */
-static void a_heartbeat_shows_that_a_last_fragment_is_lost(void **state)
+static void a_heartbeat_shows_that_a_last_fragment_is_lost(void **)
 {
-	(void)state;
 	s->peer = apus_wire_peer_of(APUS_WIRE_VENDOR_FASTDDS, 0, 0);
 	assert_int_equal(requests_after_a_heartbeat(1), 0);
 	s->peer = apus_wire_peer_of(APUS_WIRE_VENDOR_CYCLONE, 0, 0);
@@ -223,9 +211,8 @@ static void a_heartbeat_shows_that_a_last_fragment_is_lost(void **state)
 }
 
 /* Fast DDS sends a whole sample again for each request. */
-static void whole_samples_are_requested_rarely_beside_fragments(void **state)
+static void whole_samples_are_requested_rarely_beside_fragments(void **)
 {
-	(void)state;
 	first_fragment(1);
 	heartbeat(1, 2);
 	apus_dp_reader_send_ack(s, p.now);
@@ -233,21 +220,19 @@ static void whole_samples_are_requested_rarely_beside_fragments(void **state)
 	assert_int_equal(s->net.asked.ns, p.now.ns);
 }
 
-static void a_sample_takes_a_forged_jump_back(void **state)
+static void a_sample_takes_a_forged_jump_back(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	gap(1, 1000000, true);
 	data(1);
 	assert_int_equal(delivered(), 1);
 }
 
-static void only_a_plain_sample_for_this_reader_tells_what_is_gone(void **state)
+static void only_a_plain_sample_for_this_reader_tells_what_is_gone(void **)
 {
 	const struct apus_wire_data for_all = {.seq = 3, .payload = payload, .payload_bytes = 12};
 	struct apus_wire_data with_qos = for_all;
 
-	(void)state;
 	with_qos.reader = e.reader->eid;
 	with_qos.qos.list = payload;
 	s->net.kept = 1;
@@ -257,9 +242,8 @@ static void only_a_plain_sample_for_this_reader_tells_what_is_gone(void **state)
 	assert_int_equal(s->net.window.next, 1);
 }
 
-static void a_start_that_moves_down_is_followed_by_a_request(void **state)
+static void a_start_that_moves_down_is_followed_by_a_request(void **)
 {
-	(void)state;
 	apus_dp_window_init(&s->net.window, &e.reader->held.range_pool, true, APUS_DP_FROM_MATCH);
 	heartbeat(1, 10);
 	apus_dp_wheel_cancel(&p.b.worker->wheel, &s->net.timer);
@@ -274,9 +258,8 @@ static void ping(bool is_sole)
 	apus_dp_reader_ping(s, &(struct apus_wire_ping){.is_sole = is_sole}, p.now);
 }
 
-static void a_reader_that_reports_holds_samples_beyond_the_window(void **state)
+static void a_reader_that_reports_holds_samples_beyond_the_window(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	data(5000);
 	assert_int_equal(e.reader->held.count, 0);
@@ -286,22 +269,20 @@ static void a_reader_that_reports_holds_samples_beyond_the_window(void **state)
 }
 
 /* It would overrun a slot of a fixed pool. */
-static void a_sample_that_is_too_large_is_not_held(void **state)
+static void a_sample_that_is_too_large_is_not_held(void **)
 {
 	static const uint8_t large[60000] = {0, 1};
 	const struct apus_wire_data d = {
 		.seq = 2, .payload = large, .payload_bytes = sizeof(large)};
 
-	(void)state;
 	apus_dp_reader_data(s, &d, &(struct apus_dp_origin){0}, p.now);
 	assert_int_equal(e.reader->held.count, 0);
 }
 
-static void a_sample_that_cannot_be_held_is_reported_as_lost(void **state)
+static void a_sample_that_cannot_be_held_is_reported_as_lost(void **)
 {
 	uint32_t kept_bytes;
 
-	(void)state;
 	for (apus_seq seq = 2; apus_dp_reader_may_hold(s); seq++)
 		data(seq);
 	kept_bytes = s->net.reports.kept_bytes;
@@ -309,12 +290,11 @@ static void a_sample_that_cannot_be_held_is_reported_as_lost(void **state)
 	assert_int_equal(s->net.reports.kept_bytes, kept_bytes);
 }
 
-static void a_sample_that_is_not_held_is_requested(void **state)
+static void a_sample_that_is_not_held_is_requested(void **)
 {
 	const apus_seq far = 2 * APUS_DP_WINDOW_NUMBERS;
 	apus_seq seq = 2;
 
-	(void)state;
 	s->net.reports.is_on = false;
 	data(far); /* nothing else hints at a hole, so this one is probably forged */
 	assert_false(apus_dp_window_has_missing(&s->net.window));
@@ -326,11 +306,10 @@ static void a_sample_that_is_not_held_is_requested(void **state)
 	assert_int_equal(s->net.window.highest, far);
 }
 
-static void a_held_sample_forgets_the_writers_filter_result(void **state)
+static void a_held_sample_forgets_the_writers_filter_result(void **)
 {
 	const struct apus_dp_held *held;
 
-	(void)state;
 	apus_dp_reader_hold_back(s,
 				 &(struct apus_dp_arrival){.seq = 2,
 							   .slot_ref = APUS_DP_NONE,
@@ -350,19 +329,17 @@ static struct apus_wire_acknack report(void)
 	return a;
 }
 
-static void a_ping_before_the_first_heartbeat_is_ignored(void **state)
+static void a_ping_before_the_first_heartbeat_is_ignored(void **)
 {
-	(void)state;
 	ping(false);
 	assert_false(s->net.reports.is_on);
 }
 
-static void a_report_fits_the_path(void **state)
+static void a_report_fits_the_path(void **)
 {
 	struct apus_dp_path_mtu *mtu = &p.b.worker->out.mtu;
 	const uint32_t head_bytes = mtu->head_bytes;
 
-	(void)state;
 	heartbeat(1, 0);
 	for (apus_seq seq = 2; seq <= 12; seq += 2)
 		data(seq);
@@ -373,9 +350,8 @@ static void a_report_fits_the_path(void **state)
 }
 
 /* An application may wait for more samples before it takes any. */
-static void little_room_is_told_once_nothing_moves(void **state)
+static void little_room_is_told_once_nothing_moves(void **)
 {
-	(void)state;
 	for (apus_seq seq = 1; seq <= 15; seq++)
 		data(seq);
 	assert_int_equal(report().room, 0);
@@ -387,9 +363,8 @@ static void little_room_is_told_once_nothing_moves(void **state)
 
 /* The limit of instances refuses a sample though the history has room. Another writer's sample may stay
  * refused after the take. */
-static void a_refusal_means_no_room_until_a_take(void **state)
+static void a_refusal_means_no_room_until_a_take(void **)
 {
-	(void)state;
 	heartbeat(1, 1);
 	ping(false);
 	apus_dp_window_refuse(&s->net.window, 1);
@@ -399,9 +374,8 @@ static void a_refusal_means_no_room_until_a_take(void **state)
 	assert_false(s->net.reports.is_full);
 }
 
-static void room_is_told_without_waiting_for_a_ping(void **state)
+static void room_is_told_without_waiting_for_a_ping(void **)
 {
-	(void)state;
 	heartbeat(1, 5);
 	ping(true);
 	report();
@@ -415,9 +389,8 @@ static void copy_after(int64_t ns)
 	apus_dp_reader_note_watched(s, true, 1, 1, apus_mono_add(p.now, ns));
 }
 
-static void one_stall_sets_no_long_wait_for_holes(void **state)
+static void one_stall_sets_no_long_wait_for_holes(void **)
 {
-	(void)state;
 	heartbeat(1, 1);
 	report();
 	copy_after(30 * APUS_NS_PER_MS);
@@ -425,9 +398,8 @@ static void one_stall_sets_no_long_wait_for_holes(void **state)
 	assert_in_range(s->net.reports.reordering.wait_ns, 1, 2 * APUS_NS_PER_MS);
 }
 
-static void a_copy_by_multicast_was_not_late(void **state)
+static void a_copy_by_multicast_was_not_late(void **)
 {
-	(void)state;
 	heartbeat(1, 1);
 	report();
 	copy_after(APUS_NS_PER_MS);
@@ -435,9 +407,8 @@ static void a_copy_by_multicast_was_not_late(void **state)
 	assert_int_equal(s->net.reports.reordering.wait_ns, 0);
 }
 
-static void a_part_that_found_no_room_was_not_late(void **state)
+static void a_part_that_found_no_room_was_not_late(void **)
 {
-	(void)state;
 	heartbeat(1, 1);
 	report();
 	copy_after(APUS_NS_PER_MS);
@@ -455,18 +426,16 @@ static void make_best_effort(void)
 }
 
 /* Fast DDS 3 declares padding that it leaves out. */
-static void a_fragmented_sample_of_odd_size_has_no_padding(void **state)
+static void a_fragmented_sample_of_odd_size_has_no_padding(void **)
 {
 	static const uint8_t padded[sizeof(payload)] = {0, 1, 0, 3};
 
-	(void)state;
 	fragment(1, 1, 2 * sizeof(payload) + 1, padded);
 	assert_int_equal(s->net.assemblies->slot->payload[3], 0);
 }
 
-static void the_next_request_follows_a_complete_answer(void **state)
+static void the_next_request_follows_a_complete_answer(void **)
 {
-	(void)state;
 	fragment(1, 2, 4 * sizeof(payload), payload);
 	apus_dp_reader_send_ack(s, p.now);
 	assert_false(s->net.ack_queued);
@@ -474,12 +443,11 @@ static void the_next_request_follows_a_complete_answer(void **state)
 	assert_true(s->net.ack_queued);
 }
 
-static void a_stalled_sample_gives_way(void **state)
+static void a_stalled_sample_gives_way(void **)
 {
 	const apus_seq last = e.reader->held.assembly_capacity + 1;
 	int64_t patience_ns;
 
-	(void)state;
 	for (apus_seq seq = 1; seq <= last; seq++)
 		first_fragment(seq);
 	assert_true(s->net.lacks_place);
@@ -491,9 +459,8 @@ static void a_stalled_sample_gives_way(void **state)
 	assert_true(e.reader->held.patience_ns < patience_ns);
 }
 
-static void a_best_effort_writer_gets_no_further_places(void **state)
+static void a_best_effort_writer_gets_no_further_places(void **)
 {
-	(void)state;
 	make_best_effort();
 	for (apus_seq seq = 1; seq <= 8; seq++)
 		first_fragment(seq);
@@ -502,9 +469,8 @@ static void a_best_effort_writer_gets_no_further_places(void **state)
 
 /* ---- losses --------------------------------------------------------------------------------- */
 
-static void best_effort_losses_count_from_the_first_fragment(void **state)
+static void best_effort_losses_count_from_the_first_fragment(void **)
 {
-	(void)state;
 	make_best_effort();
 	first_fragment(5);
 	data(7);
@@ -517,33 +483,29 @@ static uint64_t lost_at_the_end(void)
 	return lost_on_the_way(e.reader);
 }
 
-static void a_partial_sample_is_lost_with_its_match(void **state)
+static void a_partial_sample_is_lost_with_its_match(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	first_fragment(3);
 	assert_int_equal(lost_at_the_end(), 3);
 }
 
-static void a_filtered_reader_has_not_lost_all_that_was_announced(void **state)
+static void a_filtered_reader_has_not_lost_all_that_was_announced(void **)
 {
-	(void)state;
 	e.reader->inbox.filter_generation = 1;
 	heartbeat(1, 5);
 	assert_int_equal(lost_at_the_end(), 0);
 }
 
-static void a_deleted_writer_tells_all_readers_its_end(void **state)
+static void a_deleted_writer_tells_all_readers_its_end(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	apus_dp_worker_note_last(p.b.worker, &s->guid, &(struct apus_wire_tally){.end = 6}, p.now);
 	assert_int_equal(lost_at_the_end(), 5);
 }
 
-static void a_refused_sample_is_lost_with_its_local_writer(void **state)
+static void a_refused_sample_is_lost_with_its_local_writer(void **)
 {
-	(void)state;
 	s->local = true;
 	s->refused = 1;
 	assert_int_equal(lost_at_the_end(), 1);
@@ -625,9 +587,8 @@ static struct apus_sample_info take(void)
 }
 
 /* Nothing asserts such a writer to the readers of its own participant. */
-static void an_automatic_writer_of_this_participant_outlives_its_lease(void **state)
+static void an_automatic_writer_of_this_participant_outlives_its_lease(void **)
 {
-	(void)state;
 	e.reader_snapshot->match[0].local = true;
 	e.reader_snapshot->match[0].liveliness = APUS_AUTOMATIC;
 	e.reader_snapshot->match[0].lease_ns = 10 * APUS_NS_PER_MS;
@@ -638,13 +599,12 @@ static void an_automatic_writer_of_this_participant_outlives_its_lease(void **st
 }
 
 /* A record without a history reads as KEEP_LAST 1, although its writer may keep all. */
-static void a_store_replaces_no_sample_of_another_vendor(void **state)
+static void a_store_replaces_no_sample_of_another_vendor(void **)
 {
 	struct apus_dp_reader_state feed = {.reader = e.reader, .durable.is_feed = true};
 	struct apus_dp_marks stored = {.related_seq = apus_wire_original_pack(5, APUS_FEED_VALUE)};
 	struct apus_dp_latest *latest;
 
-	(void)state;
 	e.reader_snapshot->match[0].depth = 1;
 	e.reader_snapshot->match[0].peer.vendor = APUS_WIRE_VENDOR_FASTDDS;
 	match_second_writer();
@@ -657,9 +617,8 @@ static void a_store_replaces_no_sample_of_another_vendor(void **state)
 	assert_true(apus_dp_latest_wants(latest, s, &(struct apus_dp_arrival){.seq = 3}, NULL));
 }
 
-static void a_partial_sample_meets_the_new_filter(void **state)
+static void a_partial_sample_meets_the_new_filter(void **)
 {
-	(void)state;
 	set_filter(passes_all);
 	first_fragment(1);
 	s->net.assemblies->sample.arrival.filter_word = APUS_DP_FILTER_PASSED; /* says the writer */
@@ -669,11 +628,10 @@ static void a_partial_sample_meets_the_new_filter(void **state)
 	assert_int_equal(delivered(), 0);
 }
 
-static void a_writer_that_becomes_the_strongest_shows_its_last_value(void **state)
+static void a_writer_that_becomes_the_strongest_shows_its_last_value(void **)
 {
 	struct apus_dp_reader_config config = e.reader->config;
 
-	(void)state;
 	config.inbox.exclusive = config.inbox.last_value = true;
 	config.inbox.history.keep_all = false;
 	config.inbox.history.depth = 1;
@@ -694,14 +652,13 @@ static void a_writer_that_becomes_the_strongest_shows_its_last_value(void **stat
 }
 
 /* The writer applies its snapshot first. No time passes, so no reminder repeats the offer. */
-static void a_new_local_writer_is_asked_for_its_history(void **state)
+static void a_new_local_writer_is_asked_for_its_history(void **)
 {
 	const struct wire_options o = {
 		.reliable = true, .transient_local = true, .depth = 1, .max_samples = 4};
 	struct apus_dp_worker *unused;
 	uint64_t retired;
 
-	(void)state;
 	wire_pair_init(&p, 1);
 	unused = p.b.worker;
 	p.b.worker = p.a.worker;
@@ -741,7 +698,7 @@ static void a_new_local_writer_is_asked_for_its_history(void **state)
 }
 
 /* The set of the first writer waits until the second one has shown that it has no part in it. */
-static void a_ring_goes_on_behind_a_set_that_has_waited(void **state)
+static void a_ring_goes_on_behind_a_set_that_has_waited(void **)
 {
 	static alignas(4096) uint8_t cells[65536], page[65536];
 	static struct apus_dp_publisher publisher = {
@@ -763,7 +720,6 @@ static void a_ring_goes_on_behind_a_set_that_has_waited(void **state)
 				       .shm_in = &in};
 	struct apus_dp_reader_config config;
 
-	(void)state;
 	wire_pair_init(&p, 1);
 	wire_endpoints_init(&p, &e, &o);
 	assert_int_equal(apus_dp_log_init(&log, &terms, cells, &e.writer->cache), 0);
@@ -794,12 +750,11 @@ static void a_ring_goes_on_behind_a_set_that_has_waited(void **state)
 	assert_int_equal(take().seq, 3);
 }
 
-static void a_sample_without_a_source_time_is_as_new_as_its_arrival(void **state)
+static void a_sample_without_a_source_time_is_as_new_as_its_arrival(void **)
 {
 	const struct apus_wire_data d = {.seq = 2, .payload = payload, .payload_bytes = 12};
 	struct apus_dp_reader_config config = e.reader->config;
 
-	(void)state;
 	config.inbox.history.by_source = true;
 	renew_reader(&config);
 	data(1);
@@ -808,20 +763,16 @@ static void a_sample_without_a_source_time_is_as_new_as_its_arrival(void **state
 	assert_int_equal(take().seq, 2);
 }
 
-static void discard(void *user, const struct apus_dp_sink_sample *sample, struct apus_mono now)
+static void discard(void *, const struct apus_dp_sink_sample *, struct apus_mono)
 {
-	(void)user;
-	(void)sample;
-	(void)now;
 }
 
 /* A writer of discovery replaces its records, and the reader needs only the latest. */
-static void a_reader_of_discovery_loses_nothing_by_a_gap(void **state)
+static void a_reader_of_discovery_loses_nothing_by_a_gap(void **)
 {
 	const struct apus_wire_gap gone = {.start = 1, .set.base = 3, .has_filtered_count = true};
 	struct apus_dp_reader_config config = e.reader->config;
 
-	(void)state;
 	config.sink = discard;
 	renew_reader(&config);
 	heartbeat(1, 2);
@@ -832,12 +783,11 @@ static void a_reader_of_discovery_loses_nothing_by_a_gap(void **state)
 
 /* ---- requests ------------------------------------------------------------------------------- */
 
-static void a_request_is_not_repeated_within_the_back_off(void **state)
+static void a_request_is_not_repeated_within_the_back_off(void **)
 {
 	const struct apus_counter *requests = &e.reader->counters.acknacks_sent;
 	uint64_t before;
 
-	(void)state;
 	run(1000); /* the greetings become rare */
 	p.b.worker->wheel.backoff_ns = 100 * APUS_NS_PER_MS;
 	heartbeat(1, 1);
@@ -850,14 +800,13 @@ static void a_request_is_not_repeated_within_the_back_off(void **state)
 }
 
 /* The writer would free a sample that a store has not written to its file yet. */
-static void an_uncommitted_sample_is_not_acknowledged(void **state)
+static void an_uncommitted_sample_is_not_acknowledged(void **)
 {
 	struct apus_dp_reader_config config = e.reader->config;
 	const struct wire_datagram *d = &p.b_to_a.ring[p.b_to_a.tail % WIRE_DATAGRAMS];
 	struct apus_wire_submessage sub;
 	struct apus_wire_message message;
 
-	(void)state;
 	config.sink = discard;
 	renew_reader(&config);
 	heartbeat(1, 0);
@@ -888,9 +837,8 @@ static void accept_large_samples(void)
 }
 
 /* Each of the two samples lacks 150 KiB. */
-static void requests_for_fragments_share_one_budget(void **state)
+static void requests_for_fragments_share_one_budget(void **)
 {
-	(void)state;
 	accept_large_samples();
 	fragment(1, 301, 301 * sizeof(payload), payload);
 	fragment(2, 301, 301 * sizeof(payload), payload);
@@ -906,9 +854,8 @@ static void last_fragment_first(apus_seq seq)
 		fragment(seq, i ? i : 1000, 1000 * sizeof(payload), payload);
 }
 
-static void a_complete_sample_earns_its_writer_room_for_the_next(void **state)
+static void a_complete_sample_earns_its_writer_room_for_the_next(void **)
 {
-	(void)state;
 	accept_large_samples();
 	last_fragment_first(1);
 	assert_int_equal(delivered(), 0);
@@ -917,9 +864,8 @@ static void a_complete_sample_earns_its_writer_room_for_the_next(void **state)
 	assert_int_equal(delivered(), 2);
 }
 
-static void a_writer_without_a_place_takes_one_from_another(void **state)
+static void a_writer_without_a_place_takes_one_from_another(void **)
 {
-	(void)state;
 	match_second_writer();
 	for (apus_seq seq = 1; !s->net.lacks_place; seq++)
 		first_fragment(seq);
@@ -960,9 +906,8 @@ static void filtered_gap(apus_seq first, apus_seq behind)
 }
 
 /* The writer's count includes the whole history, whatever the filter says of it. */
-static void a_filter_that_is_set_within_the_history_loses_nothing(void **state)
+static void a_filter_that_is_set_within_the_history_loses_nothing(void **)
 {
-	(void)state;
 	e.reader_snapshot->match[0].transient_local = true;
 	heartbeat(1, 5);
 	data(1);
@@ -973,9 +918,8 @@ static void a_filter_that_is_set_within_the_history_loses_nothing(void **state)
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
-static void samples_from_before_the_filter_are_not_lost(void **state)
+static void samples_from_before_the_filter_are_not_lost(void **)
 {
-	(void)state;
 	e.reader_snapshot->match[0].transient_local = true;
 	heartbeat(1, 0);
 	data(1);
@@ -986,9 +930,8 @@ static void samples_from_before_the_filter_are_not_lost(void **state)
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
-static void a_filter_that_the_writer_never_saw_holds_back_no_loss(void **state)
+static void a_filter_that_the_writer_never_saw_holds_back_no_loss(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	set_filter(passes_all);
 	set_filter(NULL);
@@ -997,9 +940,8 @@ static void a_filter_that_the_writer_never_saw_holds_back_no_loss(void **state)
 }
 
 /* The writer sees only the first filter, and counts the sample that the second one rejects. */
-static void a_filter_that_returns_has_not_lost_what_another_rejected(void **state)
+static void a_filter_that_returns_has_not_lost_what_another_rejected(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	set_filter(passes_all);
 	set_filter(rejects_all);
@@ -1010,9 +952,8 @@ static void a_filter_that_returns_has_not_lost_what_another_rejected(void **stat
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
-static void a_waiting_tally_does_not_count_what_a_new_filter_rejects(void **state)
+static void a_waiting_tally_does_not_count_what_a_new_filter_rejects(void **)
 {
-	(void)state;
 	heartbeat(1, 0);
 	set_filter(passes_all);
 	tally(0, 2, 1);
@@ -1032,9 +973,8 @@ static void overhear_two_samples(void)
 }
 
 /* The filter has rejected 7 and 8, and their GAP is lost. */
-static void the_count_begins_behind_overheard_samples(void **state)
+static void the_count_begins_behind_overheard_samples(void **)
 {
-	(void)state;
 	overhear_two_samples();
 	tally(7, 10, 7);
 	data_for_all(9);
@@ -1042,9 +982,8 @@ static void the_count_begins_behind_overheard_samples(void **state)
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
-static void overheard_samples_make_up_for_no_loss(void **state)
+static void overheard_samples_make_up_for_no_loss(void **)
 {
-	(void)state;
 	overhear_two_samples();
 	data_for_all(7);
 	data_for_all(10);
@@ -1053,11 +992,10 @@ static void overheard_samples_make_up_for_no_loss(void **state)
 }
 
 /* The writer's count includes the replies to other clients. */
-static void a_client_ignores_the_tallies_of_a_filter(void **state)
+static void a_client_ignores_the_tallies_of_a_filter(void **)
 {
 	static struct apus_dp_addressees client;
 
-	(void)state;
 	e.reader->inbox.addressees = &client;
 	heartbeat(1, 0);
 	tally(1, 1, 0);
@@ -1067,18 +1005,16 @@ static void a_client_ignores_the_tallies_of_a_filter(void **state)
 	assert_int_equal(lost_on_the_way(e.reader), 0);
 }
 
-static int compile_filters(void **state)
+static int compile_filters(void **)
 {
-	(void)state;
 	return apus_ctl_filter_compile(&apus_blob_type, "kid = 1", NULL, 0, NULL, &passes_all,
 				       NULL) ||
 	       apus_ctl_filter_compile(&apus_blob_type, "kid = 2", NULL, 0, NULL, &rejects_all,
 				       NULL);
 }
 
-static int free_filters(void **state)
+static int free_filters(void **)
 {
-	(void)state;
 	apus_ctl_filter_free(passes_all);
 	apus_ctl_filter_free(rejects_all);
 	return 0;

@@ -19,38 +19,32 @@ static struct fan fan;
 static uint32_t heartbeats[READERS], ack_count = 1;
 static unsigned seed = 1;
 
-static const char *no_filter(void *user, uint32_t reader, char text[128])
+static const char *no_filter(void *, uint32_t, char text[128])
 {
-	(void)user;
-	(void)reader;
 	(void)text;
 	return NULL;
 }
 
-static const char *by_halves(void *user, uint32_t reader, char text[128])
+static const char *by_halves(void *, uint32_t reader, char text[128])
 {
-	(void)user;
 	(void)text;
 	return reader % 2 ? "x = 1" : "x = 0";
 }
 
-static void count_heartbeats(struct fan *from, uint32_t address, const uint8_t *bytes,
-			     uint32_t length)
+static void count_heartbeats(struct fan *, uint32_t address, const uint8_t *bytes, uint32_t length)
 {
 	struct apus_wire_submessage sub;
 	struct apus_wire_message message;
 
-	(void)from;
 	assert_int_equal(apus_wire_open(&message, bytes, length), APUS_WIRE_ACCEPT);
 	while (apus_wire_next(&message, &sub) == APUS_WIRE_ACCEPT)
 		heartbeats[address] += sub.id == APUS_WIRE_HEARTBEAT;
 }
 
-static void first_answers_share_one_rerouting(void **state)
+static void first_answers_share_one_rerouting(void **)
 {
 	struct apus_dp_writer *w;
 
-	(void)state;
 	fan_init(&fan, READERS, no_filter, NULL,
 		 &(struct fan_options){.reliable = true, .max_samples = 16});
 	w = fan.writer;
@@ -138,9 +132,8 @@ static void run_rounds(uint32_t depth, fan_expression_fn *filter)
 	fan_fini(&fan);
 }
 
-static void a_crowd_is_followed_as_if_all_were_visited(void **state)
+static void a_crowd_is_followed_as_if_all_were_visited(void **)
 {
-	(void)state;
 	for (uint32_t depth = 0; depth <= 1; depth++) {
 		run_rounds(depth, no_filter);
 		run_rounds(depth, by_halves);

@@ -25,11 +25,10 @@ static uint64_t delivered(const struct wire_endpoints *e)
 	return apus_counter_get(&e->reader->counters.delivered);
 }
 
-static void only_the_limited_writer_waits(void **state)
+static void only_the_limited_writer_waits(void **)
 {
 	static struct wire_pair p;
 
-	(void)state;
 	for (int reliable = 0; reliable < 2; reliable++) {
 		struct wire_options o = {.reliable = reliable,
 					 .keep_all = true,

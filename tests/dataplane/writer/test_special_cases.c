@@ -40,12 +40,11 @@ static const struct sent *next_sent(const struct sent *m, uint8_t kind)
 	return NULL;
 }
 
-static void hear(struct fan *from, uint32_t address, const uint8_t *bytes, uint32_t length)
+static void hear(struct fan *, uint32_t address, const uint8_t *bytes, uint32_t length)
 {
 	struct apus_wire_submessage sub;
 	struct apus_wire_message message;
 
-	(void)from;
 	datagram_count++;
 	assert_int_equal(apus_wire_open(&message, bytes, length), APUS_WIRE_ACCEPT);
 	while (apus_wire_next(&message, &sub) == APUS_WIRE_ACCEPT) {
@@ -63,17 +62,14 @@ static uint32_t count_sent(uint8_t kind, uint32_t address)
 	return count;
 }
 
-static const char *no_filter(void *user, uint32_t reader, char text[128])
+static const char *no_filter(void *, uint32_t, char text[128])
 {
-	(void)user;
-	(void)reader;
 	(void)text;
 	return NULL;
 }
 
-static const char *by_sign(void *user, uint32_t reader, char text[128])
+static const char *by_sign(void *, uint32_t reader, char text[128])
 {
-	(void)user;
 	(void)text;
 	return reader == 1 ? "x < 0" : "x > 0";
 }
@@ -86,9 +82,8 @@ static void begin(uint32_t count, fan_expression_fn *filter, struct fan_options 
 	sent_count = 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	fan_fini(&fan);
 	return 0;
 }
@@ -182,18 +177,16 @@ static void assert_no_common_gap(void)
 }
 
 /* Reader 1 may have lost the sample that reader 0 has yet to get a GAP for. */
-static void a_common_gap_names_nothing_that_a_member_was_sent(void **state)
+static void a_common_gap_names_nothing_that_a_member_was_sent(void **)
 {
-	(void)state;
 	begin(2, by_sign, (struct fan_options){.reliable = true});
 	write_x(-1);
 	form_group();
 	assert_no_common_gap();
 }
 
-static void a_common_gap_names_no_history_of_a_joiner(void **state)
+static void a_common_gap_names_no_history_of_a_joiner(void **)
 {
-	(void)state;
 	begin(3, by_sign, (struct fan_options){.reliable = true});
 	fan.writer->config.transient_local = true;
 	fan.snapshot->match_count = 2;
@@ -205,11 +198,10 @@ static void a_common_gap_names_no_history_of_a_joiner(void **state)
 }
 
 /* The readers may have lost the GAP. They would count a number below the first one as lost. */
-static void a_common_heartbeat_begins_at_rejected_samples(void **state)
+static void a_common_heartbeat_begins_at_rejected_samples(void **)
 {
 	uint32_t common = 0;
 
-	(void)state;
 	begin(2, by_sign, (struct fan_options){.reliable = true, .per_address = 2});
 	write_x(0);
 	write_x(1);
@@ -222,9 +214,8 @@ static void a_common_heartbeat_begins_at_rejected_samples(void **state)
 	assert_true(common > 0);
 }
 
-static void a_group_gets_no_filter_results(void **state)
+static void a_group_gets_no_filter_results(void **)
 {
-	(void)state;
 	begin(2, by_sign, (struct fan_options){.reliable = true});
 	for (uint32_t i = 0; i < fan.count; i++)
 		fan.snapshot->match[i].filter_info = true;
@@ -239,14 +230,13 @@ static void a_group_gets_no_filter_results(void **state)
 }
 
 /* All known readers take the same form here. Only Apus understands a filter in parts. */
-static void a_record_that_varies_by_peer_is_not_multicast(void **state)
+static void a_record_that_varies_by_peer_is_not_multicast(void **)
 {
 	static const uint8_t plain[] = {0, 3, 0, 0, 1, 0, 0, 0};
 	static const uint8_t with_part[16] = {
 		0, 3, 0, 0, APUS_PID_FILTER_PART & 0xff, APUS_PID_FILTER_PART >> 8, 4, [12] = 1};
 	struct apus_dp_writer_config config;
 
-	(void)state;
 	begin(2, no_filter, (struct fan_options){.reliable = true});
 	config = fan.writer->config;
 	config.writes_records = true;
@@ -289,11 +279,10 @@ static void report(uint32_t reader, uint32_t count, struct apus_wire_report repo
 }
 
 /* Only the sample that was replaced after the match is lost to the reader. */
-static void a_gap_is_split_at_the_match(void **state)
+static void a_gap_is_split_at_the_match(void **)
 {
 	const struct sent *gap;
 
-	(void)state;
 	begin(1, no_filter, (struct fan_options){.reliable = true, .depth = 1});
 	fan.writer->config.transient_local = true;
 	assert_int_equal(fan_write(&fan, "BLUE", 1), 0);
@@ -309,12 +298,11 @@ static void a_gap_is_split_at_the_match(void **state)
 	assert_true(gap->sub.gap.start == 3 && gap->sub.gap.has_filtered_count);
 }
 
-static void a_value_that_is_repeated_for_one_reader_is_not_multicast(void **state)
+static void a_value_that_is_repeated_for_one_reader_is_not_multicast(void **)
 {
 	struct apus_dp_writer_config config;
 	struct apus_dp_repeat job;
 
-	(void)state;
 	begin(2, by_sign, (struct fan_options){.reliable = true, .depth = 1});
 	fan.worker->config.nack_group_readers = 1;
 	config = fan.writer->config;
@@ -370,11 +358,10 @@ static void a_reader_that_takes_no_values_gets_half_of_their_bytes(void **)
 }
 
 /* The next datagram of the same turn may acknowledge the sample, and so free its payload. */
-static void a_repair_that_refers_to_its_payload_leaves_at_once(void **state)
+static void a_repair_that_refers_to_its_payload_leaves_at_once(void **)
 {
 	struct apus_wire_acknack a = {.set.base = 1, .count = 2, .final = true};
 
-	(void)state;
 	begin(1, no_filter, (struct fan_options){.reliable = true});
 	fan.worker->out.copy_bytes = 0;
 	write_x(1);
@@ -386,11 +373,10 @@ static void a_repair_that_refers_to_its_payload_leaves_at_once(void **state)
 	apus_dp_worker_end_turn(fan.worker);
 }
 
-static void a_report_from_the_future_ends_no_flight(void **state)
+static void a_report_from_the_future_ends_no_flight(void **)
 {
 	uint8_t range[APUS_WIRE_RANGE_BYTES];
 
-	(void)state;
 	begin(1, no_filter, (struct fan_options){.reliable = true});
 	enable_reports();
 	write_x(1);
@@ -405,11 +391,10 @@ static void a_report_from_the_future_ends_no_flight(void **state)
 }
 
 /* The clock of reader 1 is a second behind, and its answer takes 49 ms longer. */
-static void the_clock_of_a_member_hides_no_queue(void **state)
+static void the_clock_of_a_member_hides_no_queue(void **)
 {
 	const struct apus_dp_subflow *st;
 
-	(void)state;
 	begin(2, no_filter, (struct fan_options){.reliable = true, .depth = 1});
 	enable_reports();
 	form_group();
@@ -432,11 +417,10 @@ static void the_clock_of_a_member_hides_no_queue(void **state)
 /* ---- tallies -------------------------------------------------------------------------------- */
 
 /* Only that tally tells a best-effort reader that it has lost the last samples. */
-static void a_reader_that_moves_gets_its_final_tally(void **state)
+static void a_reader_that_moves_gets_its_final_tally(void **)
 {
 	uint32_t finals = 0;
 
-	(void)state;
 	begin(1, no_filter, (struct fan_options){.depth = 1});
 	write_x(1);
 	fan.snapshot->match[0].unicast = elsewhere();
@@ -456,11 +440,10 @@ static void leave(void)
 	apus_dp_worker_end_turn(fan.worker);
 }
 
-static void the_last_tallies_count_the_history_that_passes(void **state)
+static void the_last_tallies_count_the_history_that_passes(void **)
 {
 	int64_t passed[5] = {0}; /* by the tally's end */
 
-	(void)state;
 	begin(1, by_sign, (struct fan_options){.reliable = true});
 	fan.writer->config.transient_local = true;
 	write_x(1);
@@ -476,11 +459,10 @@ static void the_last_tallies_count_the_history_that_passes(void **state)
 	assert_int_equal(passed[4] - passed[1], 2);
 }
 
-static void the_last_tally_of_a_filter_survives_a_lost_datagram(void **state)
+static void the_last_tally_of_a_filter_survives_a_lost_datagram(void **)
 {
 	uint64_t first = 0, last = 0;
 
-	(void)state;
 	begin(1, by_sign, (struct fan_options){.reliable = true});
 	write_x(1);
 	leave();
@@ -491,9 +473,8 @@ static void the_last_tally_of_a_filter_survives_a_lost_datagram(void **state)
 	assert_true(last > first);
 }
 
-static void the_last_tally_also_goes_to_the_control_thread_of_a_reader_that_lags(void **state)
+static void the_last_tally_also_goes_to_the_control_thread_of_a_reader_that_lags(void **)
 {
-	(void)state;
 	begin(2, no_filter, (struct fan_options){.reliable = true});
 	for (uint32_t i = 0; i < fan.count; i++)
 		fan.snapshot->match[i].metatraffic = elsewhere();
@@ -534,9 +515,8 @@ static void reply_to_both(void)
 }
 
 /* The client would otherwise not know whether it has lost a reply. */
-static void replies_to_others_count_as_filtered(void **state)
+static void replies_to_others_count_as_filtered(void **)
 {
-	(void)state;
 	reply_to_both();
 	sent_count = 0;
 	fan_ack(&fan, 0, 0, 1, 2); /* the first GAP is lost */
@@ -547,9 +527,8 @@ static void replies_to_others_count_as_filtered(void **state)
 }
 
 /* The client may have lost the GAP. It would count a number below the first one as lost. */
-static void a_heartbeat_begins_at_the_replies_to_others(void **state)
+static void a_heartbeat_begins_at_the_replies_to_others(void **)
 {
-	(void)state;
 	reply_to_both();
 	assert_int_equal(apus_dp_cache_first(&fan.writer->cache, 0), 2);
 	assert_true(count_sent(APUS_WIRE_HEARTBEAT, 0) > 0);
@@ -561,11 +540,10 @@ static void a_heartbeat_begins_at_the_replies_to_others(void **state)
 
 /* Each rerouting takes a stamp for each subflow that it keeps, so one for each reader would take
  * hundreds. */
-static void readers_that_fall_silent_together_cost_one_rerouting(void **state)
+static void readers_that_fall_silent_together_cost_one_rerouting(void **)
 {
 	int64_t stamp;
 
-	(void)state;
 	begin(32, no_filter, (struct fan_options){.reliable = true});
 	fan.hear = NULL;
 	fan.writer->readers.demote_ns = 500 * MS;
@@ -577,9 +555,8 @@ static void readers_that_fall_silent_together_cost_one_rerouting(void **state)
 }
 
 /* A rerouting moves the subflows through `paused`, which costs several cache misses for each. */
-static void a_newcomer_leaves_other_subflows_alone(void **state)
+static void a_newcomer_leaves_other_subflows_alone(void **)
 {
-	(void)state;
 	for (uint32_t per_address = 1; per_address <= 2; per_address++) {
 		begin(4, no_filter,
 		      (struct fan_options){.reliable = true, .per_address = per_address});
@@ -601,9 +578,8 @@ static void a_newcomer_leaves_other_subflows_alone(void **state)
 }
 
 /* The sample's own HEARTBEAT has asked already, and in a crowd the answer takes that long. */
-static void the_first_reminder_waits_for_the_back_off(void **state)
+static void the_first_reminder_waits_for_the_back_off(void **)
 {
-	(void)state;
 	begin(1, no_filter, (struct fan_options){.reliable = true});
 	fan.worker->wheel.backoff_ns = 40 * MS;
 	write_x(1);

@@ -29,15 +29,13 @@ static struct wire_options options;
 static struct apus_dp_predicate *predicate;
 static uint64_t passed, received, random_state;
 
-static int compile(void **state)
+static int compile(void **)
 {
-	(void)state;
 	return apus_ctl_filter_compile(&apus_shape_type, "x >= 0", NULL, 0, NULL, &predicate, NULL);
 }
 
-static int free_filter(void **state)
+static int free_filter(void **)
 {
-	(void)state;
 	apus_ctl_filter_free(predicate);
 	return 0;
 }
@@ -170,9 +168,8 @@ static void send_tallies(bool is_on)
 }
 
 /* The reader has acknowledged everything, so the writer sends nothing unless it is asked. */
-static void a_reader_asks_for_the_tally(void **state)
+static void a_reader_asks_for_the_tally(void **)
 {
-	(void)state;
 	begin(&(struct scene){0}, 1);
 	for (int i = 0; i < 10; i++) /* the first samples take tallies along */
 		write_without_faults();
@@ -206,9 +203,8 @@ static void give_tally(apus_seq end, int64_t count)
 }
 
 /* A tally ends behind rejected samples whose GAP is lost, and the writer expects no answer. */
-static void a_reader_asks_until_it_reaches_the_tally(void **state)
+static void a_reader_asks_until_it_reaches_the_tally(void **)
 {
-	(void)state;
 	begin(&(struct scene){0}, 1);
 	write_without_faults();
 	wire_set(&pair, 100, 0, 0);
@@ -255,11 +251,10 @@ static void overtaken_samples_count_once(void **state)
 }
 
 /* Half of all fragments are lost, so no sample is ever complete. */
-static void incomplete_samples_are_lost(void **state)
+static void incomplete_samples_are_lost(void **)
 {
 	const uint32_t places = 8;
 
-	(void)state;
 	options = (struct wire_options){
 		.depth = 1, .max_samples = 8, .assembly_max = places, .blob_bytes = 60000};
 	received = 0;
@@ -418,9 +413,8 @@ static void only_a_pause_costs_datagrams(void **state)
 	}
 }
 
-static void a_writer_with_another_filter_hides_no_loss(void **state)
+static void a_writer_with_another_filter_hides_no_loss(void **)
 {
-	(void)state;
 	begin(&(struct scene){0}, 1);
 	write_without_faults();
 	ends.match_id--; /* the next snapshot is of the same match */
@@ -511,11 +505,10 @@ static void removing_a_filter_loses_nothing(void **state)
 	}
 }
 
-static void a_false_tally_counts_nothing_and_blocks_nothing(void **state)
+static void a_false_tally_counts_nothing_and_blocks_nothing(void **)
 {
 	const int64_t counts[] = {INT64_MIN, -1, 0, 1000, INT64_MAX};
 
-	(void)state;
 	begin(&(struct scene){0}, 1);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(counts); i++) {
 		write_without_faults();

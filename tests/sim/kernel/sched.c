@@ -315,10 +315,8 @@ void sim_thaw(struct process *process)
 }
 
 /* The first object is the program, which contains the library. */
-static int find_locals(struct dl_phdr_info *object, size_t bytes, void *unused)
+static int find_locals(struct dl_phdr_info *object, size_t, void *)
 {
-	(void)bytes;
-	(void)unused;
 	locals = object->dlpi_tls_data;
 	for (int i = 0; i < object->dlpi_phnum; i++)
 		if (object->dlpi_phdr[i].p_type == PT_TLS)

@@ -88,11 +88,10 @@ static void compare(const struct apus_wire_key_path *path, const struct apus_wir
 	free(copy);
 }
 
-static void agrees_with_the_general_walk(void **state)
+static void agrees_with_the_general_walk(void **)
 {
 	uint32_t with_path = 0;
 
-	(void)state;
 	for (int round = 0; round < 20000; round++) {
 		alignas(8) uint8_t sample[MEMBERS * MEMBER_BYTES];
 		int representation = round % 2 ? APUS_XCDR2 : APUS_XCDR1, bytes;

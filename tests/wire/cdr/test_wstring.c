@@ -73,9 +73,8 @@ static void check(size_t i, enum apus_wire_dialect from, enum apus_wire_dialect 
 	text.bound = 6;
 }
 
-static void both_directions(void **state)
+static void both_directions(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		for (enum apus_wire_dialect d = APUS_WIRE_FAST_DDS_2; d < APUS_WIRE_DIALECTS; d++) {
 			check(i, d, APUS_WIRE_STANDARD);
@@ -84,7 +83,7 @@ static void both_directions(void **state)
 }
 
 /* The union is mutable, and both its discriminator and its case are a wchar. */
-static void a_wchar_has_four_bytes_in_fast_cdr_1(void **state)
+static void a_wchar_has_four_bytes_in_fast_cdr_1(void **)
 {
 	static const int64_t label = 'g';
 	static const struct apus_member grade = {"grade", &apus_type_wchar, .id = 1,
@@ -103,7 +102,6 @@ static void a_wchar_has_four_bytes_in_fast_cdr_1(void **state)
 		BYTES("\0\1\0\0\xac\x20\0\0\0\x40\4\0g\0\0\0\1\0\4\0Z\0\0\0\2\x3f\0\0")};
 	uint8_t out[64];
 
-	(void)state;
 	assert_true(apus_wire_needs_translation(&type, APUS_WIRE_FAST_DDS_2, APUS_XCDR1));
 	for (int from = 0; from < 2; from++)
 		for (size_t count = 0; count <= forms[from].count; count++) {
@@ -117,11 +115,10 @@ static void a_wchar_has_four_bytes_in_fast_cdr_1(void **state)
 		}
 }
 
-static void the_setting_settles_the_width(void **state)
+static void the_setting_settles_the_width(void **)
 {
 	const enum apus_wire_dialect two = APUS_WIRE_FAST_DDS_2, three = APUS_WIRE_FAST_DDS_3;
 
-	(void)state;
 	assert_int_equal(apus_wire_sample_dialect(&note, two, APUS_XCDR1, APUS_WIRE_WCHAR_UNKNOWN),
 			 two);
 	assert_int_equal(apus_wire_sample_dialect(&note, two, APUS_XCDR1, APUS_WIRE_WCHAR_2),

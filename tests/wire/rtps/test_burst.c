@@ -146,7 +146,7 @@ static bool vary(struct apus_wire_data_out *d, struct apus_wire_inline_out *qos,
 	return true;
 }
 
-static void a_burst_means_what_it_replaces(void **state)
+static void a_burst_means_what_it_replaces(void **)
 {
 	static const int64_t edges[] = {-2,
 					-1,
@@ -165,7 +165,6 @@ static void a_burst_means_what_it_replaces(void **state)
 					INT64_C(1) << 32};
 	int count = 0, runs = 0;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(noise); i++)
 		noise[i] = (uint8_t)draw(256);
 	for (int round = 0; round < 1000; round++) {
@@ -220,11 +219,10 @@ static void put_three(apus_seq first)
 				APUS_WIRE_SKIP_NO_GAP, (struct apus_wall){1}));
 }
 
-static void a_sample_adds_one_word_within_the_limit(void **state)
+static void a_sample_adds_one_word_within_the_limit(void **)
 {
 	const struct apus_wire_data_out d = {.seq = 4, noise, 8};
 
-	(void)state;
 	put_three(1);
 	assert_int_equal(packed.b.length, 96);
 	packed.open.limit = packed.bytes + 107;
@@ -235,7 +233,7 @@ static void a_sample_adds_one_word_within_the_limit(void **state)
 	assert_int_equal(expand(), 4);
 }
 
-static void a_damaged_burst_is_refused(void **state)
+static void a_damaged_burst_is_refused(void **)
 {
 	static const uint8_t damage[][2] = {
 		{7, 0x10},  /* another vendor's submessage */
@@ -251,7 +249,6 @@ static void a_damaged_burst_is_refused(void **state)
 		{84, 3},    /* beyond the end */
 	};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(damage); i++) {
 		put_three(APUS_WIRE_SEQ_MAX - 2);
 		assert_int_equal(expand(), 3);
@@ -261,7 +258,7 @@ static void a_damaged_burst_is_refused(void **state)
 	}
 }
 
-static void a_damaged_head_refuses_all_runs(void **state)
+static void a_damaged_head_refuses_all_runs(void **)
 {
 	static const uint8_t damage[][2] = {
 		{34, 72}, /* the head is cut off */
@@ -274,7 +271,6 @@ static void a_damaged_head_refuses_all_runs(void **state)
 	};
 	const struct apus_wire_data_out d = {.writer = {2}, .seq = 9, noise, 8};
 
-	(void)state;
 	memset(noise, 0xff, 8);
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(damage); i++) {
 		put_three(1);

@@ -47,14 +47,13 @@ static bool is_checkpoint(const struct apus_wire_checkpoint *c)
 	       c->samples == checkpoint.samples;
 }
 
-static void both_survive_the_wire(void **state)
+static void both_survive_the_wire(void **)
 {
 	const struct apus_wire_range sent = {INT64_C(1) << 35, 4, 6};
 	struct apus_wire_submessage s;
 	const struct apus_wire_report *r = &s.acknack.report;
 	struct apus_wire_range range;
 
-	(void)state;
 	build_report(sent);
 	assert_int_equal(parse(builder.length, &s), APUS_WIRE_ACCEPT);
 	assert_true(s.acknack.has_report && s.acknack.room == 9 && is_checkpoint(&r->checkpoint));
@@ -72,13 +71,12 @@ static void both_survive_the_wire(void **state)
 	assert_true(is_checkpoint(&s.ping.checkpoint) && s.ping.seq == 8 && s.ping.fragments == 3);
 }
 
-static void a_damaged_report_is_not_accepted(void **state)
+static void a_damaged_report_is_not_accepted(void **)
 {
 	static const struct apus_wire_range bad[] = {
 		{0, 0, 1}, {-1, 0, 1}, {1, 0, 0}, {INT64_MAX, 0, 1}, {1, UINT32_MAX, 2}};
 	struct apus_wire_submessage s;
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(bad); i++) {
 		build_report(bad[i]);
 		assert_int_equal(parse(builder.length, &s), APUS_WIRE_MALFORMED);

@@ -103,9 +103,8 @@ static uint32_t link_mbps(void)
 	return nic.mbps ? nic.mbps : 100000;
 }
 
-static uint16_t transmit(void *ring, struct rte_mbuf **frames, uint16_t count)
+static uint16_t transmit(void *, struct rte_mbuf **frames, uint16_t count)
 {
-	(void)ring;
 	if (nic.refusals > 0) {
 		nic.refusals--;
 		return 0;
@@ -159,24 +158,21 @@ STUB int rte_eth_dev_reset(uint16_t id)
 	return rte_eth_dev_stop(id);
 }
 
-STUB int rte_eth_macaddr_get(uint16_t id, struct rte_ether_addr *mac)
+STUB int rte_eth_macaddr_get(uint16_t, struct rte_ether_addr *mac)
 {
-	(void)id;
 	*mac = (struct rte_ether_addr){{2, 0, 0, 0, 0, nic.mac_end}};
 	return 0;
 }
 
-STUB int rte_eth_link_get_nowait(uint16_t id, struct rte_eth_link *link)
+STUB int rte_eth_link_get_nowait(uint16_t, struct rte_eth_link *link)
 {
-	(void)id;
 	note_control_call();
 	*link = (struct rte_eth_link){.link_speed = link_mbps(), .link_status = RTE_ETH_LINK_UP};
 	return 0;
 }
 
-STUB int rte_eth_dev_vlan_filter(uint16_t id, uint16_t vlan, int on)
+STUB int rte_eth_dev_vlan_filter(uint16_t, uint16_t vlan, int on)
 {
-	(void)id;
 	if (!(nic.conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_VLAN_FILTER))
 		return -ENOSYS;
 	if (!nic.vlan_error)
@@ -184,9 +180,8 @@ STUB int rte_eth_dev_vlan_filter(uint16_t id, uint16_t vlan, int on)
 	return nic.vlan_error;
 }
 
-STUB int rte_eth_dev_set_vlan_offload(uint16_t id, int mask)
+STUB int rte_eth_dev_set_vlan_offload(uint16_t, int mask)
 {
-	(void)id;
 	if (!(mask & RTE_ETH_VLAN_FILTER_OFFLOAD))
 		nic.conf.rxmode.offloads &= ~RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
 	return 0;
@@ -206,9 +201,8 @@ STUB int rte_flow_flush(uint16_t id, struct rte_flow_error *error)
 	return 0;
 }
 
-STUB int rte_eth_stats_get(uint16_t id, struct rte_eth_stats *stats)
+STUB int rte_eth_stats_get(uint16_t, struct rte_eth_stats *stats)
 {
-	(void)id;
 	note_control_call();
 	*stats = (struct rte_eth_stats){.ierrors = nic.rx_errors, .oerrors = nic.tx_errors};
 	if (nic.is_paused && nic.left < nic.taken)
@@ -220,20 +214,18 @@ STUB int rte_eth_stats_get(uint16_t id, struct rte_eth_stats *stats)
 static const struct rte_eth_xstat_name xstat_names[] = {
 	{"rx_good_packets"}, {"rx_jabber_errors"}, {"Tx [0] Pause"}, {"rx_crc_errors"}};
 
-STUB int rte_eth_xstats_get_names(uint16_t id, struct rte_eth_xstat_name *names, unsigned size)
+STUB int rte_eth_xstats_get_names(uint16_t, struct rte_eth_xstat_name *names, unsigned size)
 {
-	(void)id;
 	note_control_call();
 	if (size >= RTE_DIM(xstat_names))
 		memcpy(names, xstat_names, sizeof(xstat_names));
 	return RTE_DIM(xstat_names);
 }
 
-STUB int rte_eth_xstats_get(uint16_t id, struct rte_eth_xstat *xstats, unsigned n)
+STUB int rte_eth_xstats_get(uint16_t, struct rte_eth_xstat *xstats, unsigned n)
 {
 	const struct rte_eth_xstat values[] = {{0, 100}, {1, 0}, {2, 5}, {3, nic.rx_errors}};
 
-	(void)id;
 	if (n >= RTE_DIM(values))
 		memcpy(xstats, values, sizeof(values));
 	return RTE_DIM(values);
@@ -273,9 +265,8 @@ int stub_logged(const char *text)
 	return count;
 }
 
-int stub_reset(void **state)
+int stub_reset(void **)
 {
-	(void)state;
 	nic = (struct stub_nic){.mac_end = 1};
 	line_count = 0;
 	config = (struct apus_dp_port_config){.device = "0000:3b:00.0",
@@ -301,9 +292,8 @@ int stub_open(void)
 	return rc ? rc : plugin->queue_open(port, &queue_config, why, sizeof(why), &queue);
 }
 
-int stub_close(void **state)
+int stub_close(void **)
 {
-	(void)state;
 	apus_dp_queue_close(queue);
 	if (port)
 		plugin->port_close(port);

@@ -60,12 +60,11 @@ static void send_on(int idx, uint32_t bytes)
 	assert_int_equal(apus_dp_queue_tx(queues[idx], &tx, 1), 1);
 }
 
-static void a_probed_port_is_taken_and_given_back(void **state)
+static void a_probed_port_is_taken_and_given_back(void **)
 {
 	struct rte_eth_dev_owner owner = {.name = "router"};
 	struct rte_eth_stats stats;
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		if (open_port(0, "") != 0)
 			fail_msg("%s", why);
@@ -89,9 +88,8 @@ static void a_probed_port_is_taken_and_given_back(void **state)
 }
 
 /* Meanwhile the other port sends, and the capture's threads run many times. */
-static uint16_t interrupted_transmit(void *queue, struct rte_mbuf **frames, uint16_t count)
+static uint16_t interrupted_transmit(void *, struct rte_mbuf **frames, uint16_t count)
 {
-	(void)queue;
 	for (uint16_t i = 0; i < count; i++) {
 		if (frames[i]->pkt_len != 42 + 501)
 			continue;
@@ -102,14 +100,13 @@ static uint16_t interrupted_transmit(void *queue, struct rte_mbuf **frames, uint
 	return count;
 }
 
-static void a_capture_is_in_order(void **state)
+static void a_capture_is_in_order(void **)
 {
 	char path[] = "/tmp/apus-order-XXXXXX";
 	FILE *file = fdopen(mkstemp(path), "r");
 	uint32_t block[1024], next_bytes = 500;
 	uint64_t latest_ns = 0;
 
-	(void)state;
 	assert_int_equal(open_port(0, path) | open_port(1, path), 0);
 	rte_eth_fp_ops[0].tx_pkt_burst = interrupted_transmit;
 	send_on(1, 500);

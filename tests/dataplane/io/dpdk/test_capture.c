@@ -184,12 +184,11 @@ static void expect_refusal(int result, const char *text)
 	unlink(path);
 }
 
-static void unusable_files_are_refused(void **state)
+static void unusable_files_are_refused(void **)
 {
 	const int fd = open(path, O_WRONLY | O_CREAT, 0600);
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(write(fd, "kept", 4), 4);
 	assert_int_equal(flock(fd, LOCK_EX), 0);
 	expect_refusal(APUS_EEXIST, "another process");
@@ -214,9 +213,8 @@ static int capture_and_exit(void)
 	return 0;
 }
 
-static void an_exit_writes_the_rest(void **state)
+static void an_exit_writes_the_rest(void **)
 {
-	(void)state;
 	assert_int_equal(read_capture(exit_path, 42 + 123).with_length, 1);
 }
 

@@ -54,11 +54,10 @@ static void send_and_drain(uint32_t bytes)
 
 /* --- the log and the counters --------------------------------------------------------------------- */
 
-static void warnings_and_errors_are_logged(void **state)
+static void warnings_and_errors_are_logged(void **)
 {
 	const int type = rte_log_register("pmd.net.stub");
 
-	(void)state;
 	open_port();
 	assert_int_equal(stub_logged(""), 0);
 	rte_log_set_level(type, RTE_LOG_DEBUG);
@@ -87,9 +86,8 @@ static void log_with_a_chosen_level(void)
 	shared->other_lines = stub_logged("debug: other");
 }
 
-static void the_user_chooses_a_drivers_log_level(void **state)
+static void the_user_chooses_a_drivers_log_level(void **)
 {
-	(void)state;
 	assert_int_equal(shared->chosen_lines, 1);
 	assert_int_equal(shared->other_lines, 0);
 }
@@ -101,11 +99,10 @@ static void list_stat(const struct apus_dp_port_stat *stat, void *user)
 	snprintf(list + strlen(list), 64, "%s=%u ", stat->name, (unsigned)stat->value);
 }
 
-static void errors_are_counted_across_a_reset(void **state)
+static void errors_are_counted_across_a_reset(void **)
 {
 	char list[512] = "";
 
-	(void)state;
 	open_port();
 	assert_string_equal(stub_warning(), "");
 	nic.rx_errors = 7;
@@ -144,9 +141,8 @@ static void a_long_frame_names_the_mtu(void **state)
 
 /* --- setting the NIC up --------------------------------------------------------------------------- */
 
-static void a_reset_brings_a_new_mac(void **state)
+static void a_reset_brings_a_new_mac(void **)
 {
-	(void)state;
 	open_port();
 	reset_nic();
 	send_and_drain(10);
@@ -155,9 +151,8 @@ static void a_reset_brings_a_new_mac(void **state)
 	assert_int_equal(stub_counter("ip.rx.udp"), 1);
 }
 
-static void a_reset_keeps_a_configured_mac(void **state)
+static void a_reset_keeps_a_configured_mac(void **)
 {
-	(void)state;
 	config.mac = "02:00:00:00:00:77";
 	open_port();
 	reset_nic();
@@ -195,7 +190,7 @@ static void a_vlan_works_without_the_filter(void **state)
 	assert_non_null(strstr(stub_warning(), "refuses VLAN 7"));
 }
 
-static void chains_are_enabled_only_if_a_writer_may_attach(void **state)
+static void chains_are_enabled_only_if_a_writer_may_attach(void **)
 {
 	static const struct {
 		const char *name, *value, *idle;
@@ -208,7 +203,6 @@ static void chains_are_enabled_only_if_a_writer_may_attach(void **state)
 		{"worker.mode", "driven", NULL, true},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < RTE_DIM(cases); i++) {
 		const char *const settings[][2] = {{"transport", "dpdk"},
 						   {"dpdk.port", config.device},
@@ -286,9 +280,8 @@ static void exit_with_a_full_ring(void)
 	exit(0);
 }
 
-static void an_exit_lets_the_ring_empty(void **state)
+static void an_exit_lets_the_ring_empty(void **)
 {
-	(void)state;
 	assert_in_range(shared->idle_at_ns, 1, shared->ended_at_ns);
 }
 
@@ -363,9 +356,8 @@ static void recover_with(enum rte_eth_event_type result)
 	assert_int_equal(nic.source_mac_end, nic.mac_end);
 }
 
-static void a_driver_is_left_alone_while_it_recovers(void **state)
+static void a_driver_is_left_alone_while_it_recovers(void **)
 {
-	(void)state;
 	nic.driver = "net_bnxt";
 	open_port();
 	recover_with(RTE_ETH_EVENT_RECOVERY_SUCCESS);

@@ -113,9 +113,8 @@ STUB void *mmap(void *addr, size_t len, int prot, int flags, int fd, off_t offse
 			  fd, offset);
 }
 
-STUB int rte_eth_dev_is_removed(uint16_t id)
+STUB int rte_eth_dev_is_removed(uint16_t)
 {
-	(void)id;
 	return nic.is_removed;
 }
 
@@ -140,9 +139,8 @@ STUB int rte_eal_hotplug_remove(const char *bus, const char *name)
 	return REAL(rte_eal_hotplug_remove)("vdev", VDEV);
 }
 
-STUB const char *rte_dev_name(const struct rte_device *device)
+STUB const char *rte_dev_name(const struct rte_device *)
 {
-	(void)device;
 	return "3b:00.0";
 }
 
@@ -164,15 +162,13 @@ STUB int rte_eth_dev_info_get(uint16_t id, struct rte_eth_dev_info *info)
 	return rc;
 }
 
-STUB int rte_eth_dev_socket_id(uint16_t id)
+STUB int rte_eth_dev_socket_id(uint16_t)
 {
-	(void)id;
 	return NODE;
 }
 
-STUB int rte_eth_dev_get_mtu(uint16_t id, uint16_t *mtu)
+STUB int rte_eth_dev_get_mtu(uint16_t, uint16_t *mtu)
 {
-	(void)id;
 	*mtu = nic.conf.rxmode.mtu ? (uint16_t)nic.conf.rxmode.mtu : 4000;
 	return 0;
 }
@@ -232,9 +228,8 @@ STUB int rte_eth_dev_stop(uint16_t id)
 	return REAL(rte_eth_dev_stop)(id);
 }
 
-STUB int rte_eth_allmulticast_enable(uint16_t id)
+STUB int rte_eth_allmulticast_enable(uint16_t)
 {
-	(void)id;
 	return driver.multicast_error;
 }
 
@@ -265,9 +260,8 @@ STUB int rte_eth_dev_start(uint16_t id)
 	return rc;
 }
 
-STUB int rte_eth_dev_set_mc_addr_list(uint16_t id, struct rte_ether_addr *list, uint32_t count)
+STUB int rte_eth_dev_set_mc_addr_list(uint16_t, struct rte_ether_addr *list, uint32_t count)
 {
-	(void)id;
 	if (driver.lacks_list)
 		return -ENOTSUP;
 	if (driver.refuses_above && count > driver.refuses_above)
@@ -396,14 +390,13 @@ static bool listens_to_discovery(void)
 	return false;
 }
 
-static void a_nic_is_set_up_as_its_driver_needs(void **state)
+static void a_nic_is_set_up_as_its_driver_needs(void **)
 {
 	const struct apus_dp_group group = {
 		apus_dp_addr_v4((const uint8_t[]){239, 255, 0, 1}, 7400)};
 	struct apus_dp_netif netif;
 	FILE *log = rte_log_get_stream();
 
-	(void)state;
 	assert_int_equal(open_port(), 0);
 	assert_ptr_equal(rte_log_get_stream(), log);
 	assert_int_equal(rte_eth_dev_count_avail(),
@@ -425,14 +418,13 @@ static void a_nic_is_set_up_as_its_driver_needs(void **state)
 	assert_int_equal(rte_eth_dev_count_total(), 0);
 }
 
-static void a_nic_comes_back_after_a_reset(void **state)
+static void a_nic_comes_back_after_a_reset(void **)
 {
 	const struct apus_dp_group group = {
 		apus_dp_addr_v4((const uint8_t[]){239, 255, 0, 1}, 7400)};
 	struct apus_dp_tx tx = {.to = group.group, .iov_count = 1, .iov = {{"ping", 4}}};
 	uint64_t sent;
 
-	(void)state;
 	assert_int_equal(open_port(), 0);
 	assert_int_equal(apus_dp_queue_join(queue, &group), 0);
 	nic.failing_resets = 1;
@@ -449,7 +441,7 @@ static void a_nic_comes_back_after_a_reset(void **state)
 	close_port();
 }
 
-static void a_nic_comes_back_after_its_removal(void **state)
+static void a_nic_comes_back_after_its_removal(void **)
 {
 	const struct apus_dp_group group = {
 		apus_dp_addr_v4((const uint8_t[]){239, 255, 0, 1}, 7400)};
@@ -457,7 +449,6 @@ static void a_nic_comes_back_after_its_removal(void **state)
 	struct apus_dp_rx rx;
 	uint64_t sent;
 
-	(void)state;
 	assert_int_equal(open_port(), 0);
 	nic.is_removed = true;
 	while (!plugin->port_warning(port, why, sizeof(why)))
@@ -487,9 +478,8 @@ static void open_as(struct driver kind)
 		fail_msg("%s", why);
 }
 
-static int close_driver(void **state)
+static int close_driver(void **)
 {
-	(void)state;
 	if (nic.is_started)
 		close_port();
 	driver = (struct driver){0};
@@ -562,14 +552,13 @@ static bool reaches_port(const char *address, uint16_t udp_port, uint16_t fragme
 }
 
 /* A veth stands for the kernel's side of the NIC. */
-static void mlx5_leaves_the_host_its_traffic(void **state)
+static void mlx5_leaves_the_host_its_traffic(void **)
 {
 	struct sockaddr_in own = {AF_INET, htons(7400), {inet_addr("10.9.0.1")}};
 	struct apus_dp_rx rx;
 	uint32_t count = 0;
 	int fd;
 
-	(void)state;
 	if (unshare(CLONE_NEWNET) != 0)
 		skip();
 	assert_int_equal(
@@ -604,9 +593,8 @@ static void mlx5_leaves_the_host_its_traffic(void **state)
 	expect_warning("refused the rule");
 }
 
-static void mlx4_warns_of_the_hosts_traffic(void **state)
+static void mlx4_warns_of_the_hosts_traffic(void **)
 {
-	(void)state;
 	open_as((struct driver){"net_mlx4", .ifindex = 1});
 	expect_warning("takes all traffic");
 }
@@ -629,17 +617,16 @@ static void ena_notices_a_dead_device(void **state)
 	assert_int_equal(rte_lcore_count(), lcores);
 }
 
-static void gve_has_its_own_mtu_and_ring_size(void **state)
+static void gve_has_its_own_mtu_and_ring_size(void **)
 {
 	struct apus_dp_netif netif;
 
-	(void)state;
 	open_as((struct driver){"net_gve", .max_mtu = 1460, .ring_size = 2048});
 	assert_int_equal(plugin->port_netif(port, AF_INET, &netif), 0);
 	assert_int_equal(netif.mtu_bytes, 1460);
 }
 
-static void gve_splits_a_long_frame(void **state)
+static void gve_splits_a_long_frame(void **)
 {
 	uint8_t frame[3042] = {0x01, 0x00, 0x5e, 0x7f, 0, 1, 2, 0, 0, 0, 0, 2, 0x08};
 	struct rte_ipv4_hdr ip = {.version_ihl = 0x45,
@@ -652,7 +639,6 @@ static void gve_splits_a_long_frame(void **state)
 	struct rte_mbuf *parts[2];
 	struct apus_dp_rx rx;
 
-	(void)state;
 	ip.hdr_checksum = rte_ipv4_cksum(&ip);
 	memcpy(frame + 14, &ip, sizeof(ip));
 	memcpy(frame + 34, &udp, sizeof(udp));
@@ -673,14 +659,13 @@ static void gve_splits_a_long_frame(void **state)
 	assert_memory_equal(rx.bytes, frame + 42, 3000);
 }
 
-static void slots_are_mapped_within_39_bits(void **state)
+static void slots_are_mapped_within_39_bits(void **)
 {
 	const size_t bytes = 65536;
 	int fd = memfd_create("slots", 0);
 	struct apus_dp_region *region;
 	void *slots;
 
-	(void)state;
 #ifdef __SANITIZE_ADDRESS__
 	skip(); /* the sanitizer's shadow memory takes that range */
 #endif
@@ -704,12 +689,11 @@ static void start_as_the_application(struct rte_mempool *pool)
 	assert_int_equal(rte_eth_dev_start(nic.id), 0);
 }
 
-static void the_applications_port_is_left_to_it(void **state)
+static void the_applications_port_is_left_to_it(void **)
 {
 	struct rte_mempool *pool = rte_pktmbuf_pool_create("own", 127, 0, 0, 2176, SOCKET_ID_ANY);
 	struct rte_eth_dev_owner owner = {.name = "router"};
 
-	(void)state;
 	assert_int_equal(rte_eal_hotplug_add("pci", ADDRESS, ""), 0);
 	start_as_the_application(pool);
 	assert_int_equal(open_port(), APUS_EEXIST);
@@ -756,9 +740,8 @@ static int fail_to_start(void)
 
 static int start_status;
 
-static void a_failed_start_names_its_cause(void **state)
+static void a_failed_start_names_its_cause(void **)
 {
-	(void)state;
 	if (WIFEXITED(start_status) && WEXITSTATUS(start_status) == 77)
 		skip();
 	assert_int_equal(start_status, 0);

@@ -32,9 +32,8 @@ static struct nic {
 	bool is_readable, has_frame;
 } nic;
 
-int clock_gettime(clockid_t clock_id, struct timespec *tp)
+int clock_gettime(clockid_t, struct timespec *tp)
 {
-	(void)clock_id;
 	*tp = (struct timespec){now_ns / APUS_NS_PER_SEC, now_ns % APUS_NS_PER_SEC};
 	return 0;
 }
@@ -44,9 +43,8 @@ static uint64_t ticks_at(int64_t ns)
 	return nic.origin + (uint64_t)((double)ns * nic.ticks_per_ns);
 }
 
-int rte_eth_read_clock(uint16_t port_id, uint64_t *clock)
+int rte_eth_read_clock(uint16_t, uint64_t *clock)
 {
-	(void)port_id;
 	*clock = nic.is_readable ? ticks_at(now_ns) : 0;
 	return nic.is_readable ? 0 : -ENOTSUP;
 }
@@ -112,36 +110,32 @@ static void follow_clock(int64_t error_ns)
 }
 
 /* As on mlx5. The ticks wrap around during the test. */
-static void a_readable_clock_of_any_rate(void **state)
+static void a_readable_clock_of_any_rate(void **)
 {
-	(void)state;
 	nic = (struct nic){0.15625, .is_readable = true};
 	nic.origin -= ticks_at(now_ns + 9 * APUS_NS_PER_SEC);
 	follow_clock(20);
 }
 
 /* As on ice and iavf, and then as on an isolated mlx5 port. */
-static void an_unreadable_clock_that_drifts(void **state)
+static void an_unreadable_clock_that_drifts(void **)
 {
-	(void)state;
 	nic = (struct nic){1.00005, 12345};
 	follow_clock(US + 20);
 	nic = (struct nic){0.15625};
 	follow_clock(US + 20);
 }
 
-static void rare_polls_do_not_calibrate(void **state)
+static void rare_polls_do_not_calibrate(void **)
 {
-	(void)state;
 	nic = (struct nic){1};
 	open_queue(APUS_DP_TIMESTAMPS_NIC);
 	for (int i = 0; i < 1000; i++)
 		expect_time(receive(MS), APUS_DP_TIMESTAMPS_OFF, 0, 0);
 }
 
-static void off_leaves_the_queue_alone(void **state)
+static void off_leaves_the_queue_alone(void **)
 {
-	(void)state;
 	open_queue(APUS_DP_TIMESTAMPS_OFF);
 	assert_true(queue.q.ops->rx == plain_rx && !queue.q.has_timestamps);
 }
@@ -161,9 +155,8 @@ static struct apus_dp_rx from_socket(struct timespec nic_time)
 	return rx;
 }
 
-static void a_socket_needs_a_synchronised_clock(void **state)
+static void a_socket_needs_a_synchronised_clock(void **)
 {
-	(void)state;
 	expect_time(from_socket((struct timespec){5037, 390 * US}), APUS_DP_TIMESTAMPS_NIC,
 		    110 * US, 0);
 	expect_time(from_socket((struct timespec){77, 390 * US}), APUS_DP_TIMESTAMPS_KERNEL,
@@ -171,13 +164,12 @@ static void a_socket_needs_a_synchronised_clock(void **state)
 	expect_time(from_socket((struct timespec){0}), APUS_DP_TIMESTAMPS_KERNEL, 100 * US, 0);
 }
 
-static void the_daemon_passes_times_on(void **state)
+static void the_daemon_passes_times_on(void **)
 {
 	const struct apus_dp_addr from = apus_dp_addr_v4((uint8_t[]){10, 0, 0, 1}, 7);
 	struct apus_shm_packet packet = {.mark = 1};
 	struct apus_dp_rx rx;
 
-	(void)state;
 	now_ns = (INT64_C(3) << 45) + 5; /* the bits in the ring have just wrapped around */
 	apus_dp_relay_put_addr(&packet, &from);
 	apus_dp_relay_get_stamp(&packet, apus_mono_now(), &rx);

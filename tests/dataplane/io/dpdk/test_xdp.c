@@ -102,9 +102,8 @@ STUB int poll(struct pollfd *fds, nfds_t nfds, int timeout)
 	return rc;
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	memset(&nic, 0, sizeof(nic));
 	config = (struct apus_dp_port_config){.device = "net_af_xdp0,iface=near,busy_budget=0",
 					      .eal = "",
@@ -140,9 +139,8 @@ static void close_port(void)
 	port = NULL;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	close_port();
 	return system("ip link del near");
 }
@@ -210,9 +208,8 @@ static void expect_refusal(const char *text)
 		fail_msg("%s", why);
 }
 
-static void every_queue_is_received(void **state)
+static void every_queue_is_received(void **)
 {
-	(void)state;
 	for (; config.queue_count <= 2; config.queue_count++) {
 		assert_int_equal(open_port(), 0);
 		expect_all_queues();
@@ -220,11 +217,10 @@ static void every_queue_is_received(void **state)
 	}
 }
 
-static void added_queues_are_received(void **state)
+static void added_queues_are_received(void **)
 {
 	int steps = 0;
 
-	(void)state;
 	RUN("ethtool -L near rx 2 && ethtool -L far tx 2");
 	assert_int_equal(open_port(), 0);
 	RUN("ethtool -L near rx 5 && ethtool -L far tx 5");
@@ -234,9 +230,8 @@ static void added_queues_are_received(void **state)
 }
 
 /* More frames pass than the pool has buffers, with lengths at each border of a buffer. */
-static void jumbo_frames_pass_whole(void **state)
+static void jumbo_frames_pass_whole(void **)
 {
-	(void)state;
 	RUN("ip link set near mtu 9000 && ip link set far mtu 9000");
 	nic.lacks_multi_buffer = true;
 	expect_refusal("ip link set dev near mtu 3000");
@@ -251,9 +246,8 @@ static void jumbo_frames_pass_whole(void **state)
 	assert_in_range(counter("port.tx_frames"), 5573, 5700);
 }
 
-static void the_host_gets_its_mtu_back(void **state)
+static void the_host_gets_its_mtu_back(void **)
 {
-	(void)state;
 	config.mtu_bytes = 3000;
 	config.spares_host = true;
 	expect_refusal("ip link set dev near mtu 3000");
@@ -264,11 +258,10 @@ static void the_host_gets_its_mtu_back(void **state)
 	RUN("ip link show near | grep -q 'mtu 1500'");
 }
 
-static void a_wakeup_does_not_sleep(void **state)
+static void a_wakeup_does_not_sleep(void **)
 {
 	struct apus_dp_rx rx;
 
-	(void)state;
 	assert_int_equal(open_port(), 0);
 	*nic.fill_flags = XDP_RING_NEED_WAKEUP;
 	while (nic.sleeps + nic.wakeups < 3)
@@ -276,9 +269,8 @@ static void a_wakeup_does_not_sleep(void **state)
 	assert_int_equal(nic.sleeps, 0);
 }
 
-static void a_lost_carrier_shows_before_the_kernels_event(void **state)
+static void a_lost_carrier_shows_before_the_kernels_event(void **)
 {
-	(void)state;
 	nic.seems_running = true;
 	assert_int_equal(open_port(), 0);
 	assert_true(plugin->port_has_carrier(port));
@@ -301,11 +293,10 @@ static void ask_in_vlan(const char *interface, uint8_t vlan, uint8_t host)
 	close(fd);
 }
 
-static void vlan_tags_stay_in_the_frame(void **state)
+static void vlan_tags_stay_in_the_frame(void **)
 {
 	int steps = 0;
 
-	(void)state;
 	config.vlan = 5;
 	nic.always_strips = true;
 	expect_refusal("ethtool -K near rxvlan off");
@@ -322,11 +313,10 @@ static void vlan_tags_stay_in_the_frame(void **state)
 }
 
 /* A bridge takes the tag out of a frame, and a veth then carries it beside the frame. */
-static void hidden_vlan_tags_keep_groups_out(void **state)
+static void hidden_vlan_tags_keep_groups_out(void **)
 {
 	int steps = 0;
 
-	(void)state;
 	config.address = "10.9.0.3/24";
 	RUN("ip link add hub up type bridge && ip link add in up master hub type veth peer name out && "
 	    "ip link set out up && ip link set far master hub");
@@ -348,9 +338,8 @@ static void hidden_vlan_tags_keep_groups_out(void **state)
 		step(&steps);
 }
 
-static void a_bond_is_refused(void **state)
+static void a_bond_is_refused(void **)
 {
-	(void)state;
 	nic.is_bond = true;
 	expect_refusal("near is a bond");
 }

@@ -93,9 +93,8 @@ static void open_both(int sqpoll_core)
 	a = open_home(APUS_DP_QUEUE_SOCKET);
 }
 
-static int close_both(void **state)
+static int close_both(void **)
 {
-	(void)state;
 	failures = setup_error = 0;
 	is_old_kernel = false;
 	apus_dp_queue_close(a);
@@ -187,18 +186,16 @@ static void passes_in_a_child(int (*check)(void))
 	assert_int_equal(status, 0);
 }
 
-static void an_empty_poll_makes_no_system_call(void **state)
+static void an_empty_poll_makes_no_system_call(void **)
 {
-	(void)state;
 	passes_in_a_child(poll_in_vain);
 }
 
 /* There are more sockets than one submission holds, and the second round reuses their places. */
-static void many_sockets_are_reported(void **state)
+static void many_sockets_are_reported(void **)
 {
 	struct apus_dp_rx rx[GROUPS];
 
-	(void)state;
 	open_both(-1);
 	for (int round = 0; round < 2; round++) {
 		struct apus_dp_group groups[GROUPS];
@@ -243,9 +240,8 @@ static void await_ring(void)
 	assert_true(polls_for_free());
 }
 
-static void each_thread_gets_a_ring(void **state)
+static void each_thread_gets_a_ring(void **)
 {
-	(void)state;
 	open_both(-1);
 	for (int i = 0; i < 3; i++) {
 		assert_true(passes(addr_of(b)));
@@ -288,9 +284,8 @@ static void a_refused_submission_is_repeated_with_sqpoll(void **state)
 	}
 }
 
-static void a_ring_that_fails_is_replaced(void **state)
+static void a_ring_that_fails_is_replaced(void **)
 {
-	(void)state;
 	open_both(-1);
 	await_ring();
 	failure = -EBADR;
@@ -334,12 +329,11 @@ static void what_a_poll_leaves_wakes_a_sleeper(void **state)
 	}
 }
 
-static void sqpoll_names_what_is_missing(void **state)
+static void sqpoll_names_what_is_missing(void **)
 {
 	struct apus_dp_queue *q;
 	char why[128];
 
-	(void)state;
 	open_both(0);
 	is_old_kernel = true;
 	assert_int_equal(try_open(0, why, &q), APUS_ENOTSUP);
@@ -385,9 +379,8 @@ static int refuse_registrations(void)
 	return refuse_system_call(SYS_io_uring_register) ? !says(0, "seccomp") : 77;
 }
 
-static void a_refusal_names_its_cause(void **state)
+static void a_refusal_names_its_cause(void **)
 {
-	(void)state;
 	assert_true(says(ENOSYS, "built without"));
 	assert_true(says(EINVAL, "Linux 6.1"));
 	assert_true(says(EACCES, "SELinux"));
@@ -427,9 +420,8 @@ static void the_end_of_a_ring_interrupts_no_later_wait(void **state)
 	}
 }
 
-static void a_living_thread_keeps_its_ring(void **state)
+static void a_living_thread_keeps_its_ring(void **)
 {
-	(void)state;
 	open_both(-1);
 	await_ring();
 	for (int i = 0; i < 8; i++)
@@ -440,12 +432,11 @@ static void a_living_thread_keeps_its_ring(void **state)
 }
 
 /* Loopback delivers within the kernel thread's send. */
-static void a_drain_waits_for_the_kernel_thread(void **state)
+static void a_drain_waits_for_the_kernel_thread(void **)
 {
 	struct apus_dp_tx tx;
 	struct apus_dp_rx rx;
 
-	(void)state;
 	open_both(0);
 	tx = tx_of(addr_of(a), "x", 1);
 	assert_int_equal(apus_dp_queue_tx(b, &tx, 1), 1);
