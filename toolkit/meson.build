@@ -7,12 +7,12 @@ idl_deps = have_idl ? [declare_dependency(link_with: idl_types_lib, dependencies
 # Reading recordings and bags, which the Python package compiles too.
 recording_sources = files(
   'bag/db3.c', 'bag/document.c', 'bag/folder.c', 'bag/profiles.c', 'bag/storage.c', 'bag/unpack.c',
-  'recording/copies.c', 'recording/recording.c', 'recording/track.c',
+  'recording/copies.c', 'recording/parts.c', 'recording/recording.c', 'recording/track.c',
   'capture/catalog.c', 'capture/publication.c', 'common/display.c', 'common/qos_words.c', 'common/ros.c', 'common/text.c',
   'json/base64.c')
 recording_deps = [dependency('sqlite3'), dependency('yaml-0.1'), mcap_dep, base64_dep]
 toolkit_lib = static_library('apus_toolkit', recording_sources,
-  'capture/change_json.c', 'capture/origins.c', 'capture/sequencer.c',
+  'capture/change_json.c', 'capture/last_values.c', 'capture/origins.c', 'capture/sequencer.c',
   'capture/tap.c',
   'common/bookmark.c', 'common/endpoint.c', 'common/histogram.c', 'common/losses.c',
   'common/options.c', 'common/session.c', 'common/terminal.c', 'common/topics.c',

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import glob
 import os
 import re
 import tempfile
@@ -40,6 +41,12 @@ def _compile(idl: str, name: str) -> Type:
     return model_of(found)
 
 
+def _resolve(path: Path) -> Path:
+    """The name of a split recording need not be that of a file."""
+    parts = f"{glob.escape(path.stem)}_{'[0-9]' * 4}*{glob.escape(path.suffix)}"
+    return path.resolve(strict=path.exists() or not any(path.parent.glob(parts)))
+
+
 @dataclass
 class _Track:
     """The samples of one writer, or of one topic of a bag."""
@@ -72,9 +79,9 @@ class Recording:
     """
 
     def __init__(self, files: list[Path]) -> None:
-        self._paths = tuple(os.fsencode(Path(file).resolve(strict=True)) for file in files)
+        self._paths = tuple(os.fsencode(_resolve(Path(file))) for file in files)
         handle = _native.open_recording(self._paths)
-        # The numbered parts of one recorder have no sample in common, so their indexes count right.
+        # The numbered parts of one recorder have no volatile sample in common, so their indexes count right.
         recorders = {re.sub(rb"_\d{4,}(?=\.\w+$|$)", b"", file) for file in _native.recording_files(handle)}
         self._tracks = [_Track(*row) for row in _native.describe_recording(handle, len(recorders) > 1, import_type)]
         self._complaints = _native.recording_complaints(handle)
@@ -146,5 +153,8 @@ class Recording:
 
 
 def read_recording(path: StrPath, *more: StrPath) -> Recording:
-    """Opens what `apus info` opens: MCAP files, bags of ROS 2, or their folders. Files are merged in order of time."""
+    """Opens what `apus info` opens: MCAP files, the name of a split recording, bags of ROS 2, or their folders.
+
+    Files are merged in order of time. Of a recording that grows, each read gets what is there at its start.
+    """
     return Recording([Path(each) for each in (path, *more)])

@@ -200,6 +200,15 @@ static PyObject *describe_track(const struct source *s, const struct track *t, P
 		     : NULL;
 }
 
+/* Parts repeat the values of durable writers, and a recorder that starts again fetches them again. */
+static bool has_durable_track(const struct recording *r)
+{
+	for (const struct track *t = r->tracks; t; t = t->next)
+		if (t->user && t->publication.qos.durability != APUS_VOLATILE)
+			return true;
+	return false;
+}
+
 /* With `is_exact`, the counts leave out the copies, for which the call reads all files. */
 static PyObject *describe_recording(PyObject *Py_UNUSED(module), PyObject *arguments)
 {
@@ -212,7 +221,7 @@ static PyObject *describe_recording(PyObject *Py_UNUSED(module), PyObject *argum
 	    !(h = pin(handle, RECORDING)))
 		return NULL;
 	s = h->entity;
-	if (is_exact && s->recording.copies.is_possible)
+	if ((is_exact || has_durable_track(&s->recording)) && s->recording.copies.is_possible)
 		WITHOUT_GIL(count_samples(s));
 	tracks = PyList_New(0);
 	for (const struct track *t = s->recording.tracks; tracks && t; t = t->next)

@@ -87,7 +87,7 @@ def main():
         install(root, packages, "libapus0", "apus-tools")
         inside(root, "echo 'struct T { long a; };' >t.idl; apus filter --check --idl t.idl 'a = 1'")
         units = sorted(root.glob("lib/systemd/system/apus-*.service"))
-        assert [unit.stem for unit in units] == ["apus-store", "apus-worker"], units
+        assert [unit.stem for unit in units] == ["apus-record", "apus-store", "apus-worker"], units
         for unit in units:
             check_service(root, unit)
         install(root, packages, "libapus-dev")

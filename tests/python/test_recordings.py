@@ -83,6 +83,15 @@ def test_the_ends_of_writers_are_no_samples():
     assert [sample.data.x for sample in recording.samples("Map")] == [0, 1, 2]
 
 
+def test_a_series_is_read_by_its_name():
+    data = ROOT / "tests/record/data"
+    recording = apus.read_recording(data / "recording-3.mcap")
+    assert recording.topics == {"Map": 3, "Square": 1}
+    assert [sample.data.x for sample in recording.samples("Map")] == [1, 2, 3]
+    with pytest.raises(FileNotFoundError):
+        apus.read_recording(data / "recording-0.mcap")
+
+
 def test_any_names_give_a_schema_that_compiles(desk, start):
     def kind(name, **fields):
         return apus.struct(make_dataclass("T", fields.items()), name=name)

@@ -16,6 +16,7 @@
 
 #include <cmocka.h>
 
+#include "toolkit/mcap/mend.h"
 #include "toolkit/mcap/reader.h"
 #include "toolkit/mcap/writer.h"
 
@@ -262,6 +263,53 @@ static void a_size_limit_leaves_a_readable_file(void **state)
 	}
 }
 
+static void assert_mended(int fd)
+{
+	const struct result before = read_all(fd);
+	struct result after;
+
+	assert_true(mcap_mend(fd) >= 0);
+	after = read_all(fd);
+	assert_true(after.indexed);
+	assert_int_equal(after.problems, 0);
+	assert_int_equal(after.messages, before.messages);
+	close(fd);
+}
+
+static void a_cut_file_gets_its_index(void **state)
+{
+	const off_t header_bytes = MCAP_MAGIC_BYTES + MCAP_PREFIX_BYTES + 8 + 14;
+
+	(void)state;
+	for (int compression = 0; compression < MCAP_COMPRESSIONS; compression++) {
+		int fd = make_file(compression, MESSAGES, in_order);
+		const off_t bytes = lseek(fd, 0, SEEK_END);
+
+		close(fd);
+		for (off_t cut = header_bytes; cut < bytes; cut += 13) {
+			fd = make_file(compression, MESSAGES, in_order);
+			assert_int_equal(ftruncate(fd, cut), 0);
+			assert_mended(fd);
+		}
+	}
+}
+
+/* A power cut can lose a block in front of others that were written. */
+static void a_hole_costs_no_later_chunk(void **state)
+{
+	static const uint8_t zeros[200];
+
+	(void)state;
+	for (off_t at = 300; at < 2500; at += 37) {
+		const int fd = make_file(MCAP_UNCOMPRESSED, MESSAGES, in_order);
+
+		assert_int_equal(ftruncate(fd, lseek(fd, 0, SEEK_END) - 1), 0);
+		assert_int_equal(pwrite(fd, zeros, sizeof(zeros), at), sizeof(zeros));
+		assert_true(read_all(fd).messages >= MESSAGES - 2 * PER_CHUNK);
+		assert_mended(fd);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -270,6 +318,8 @@ int main(void)
 		cmocka_unit_test(a_long_index_is_whole),
 		cmocka_unit_test(a_cut_file_gives_its_beginning),
 		cmocka_unit_test(a_damaged_byte_costs_one_chunk),
+		cmocka_unit_test(a_cut_file_gets_its_index),
+		cmocka_unit_test(a_hole_costs_no_later_chunk),
 		cmocka_unit_test(a_size_limit_leaves_a_readable_file),
 	};
 

@@ -8,8 +8,9 @@ APUS_ORACLES names the directory that scripts/lib/oracles has filled. See rig.py
 import os
 import pathlib
 import shutil
+import signal
 
-from rig import HERE, RELIABLE, Skip, equal, main
+from rig import HERE, RELIABLE, Skip, equal, main, wait_for
 from test_observe import NAME, scrape, start_pair
 from test_recording import QUOTE, quote
 
@@ -55,6 +56,21 @@ def test_our_files_are_read_and_decoded(rig):
         equal([line["value"] for line in lines[:40]], [{**quote(n), "side": 1} for n in range(40)])
         equal([line["sequence"] for line in lines], list(range(1, 42)))
         equal((lines[40]["topic"], lines[40]["value"]["kind"]), ("Quotes/_instance_events", 1))
+
+
+def test_a_mended_part_and_its_last_values_are_read(rig):
+    oracles()
+    words = ("record", "-o", "a.mcap", "--split-time", "1h")
+    recorder = rig.start(*words)
+    rig.publish("Quotes", map(quote, range(3)), *QUOTE, qos=RELIABLE + ",durability=transient_local,autodispose=off")
+    recorder.child.send_signal(signal.SIGHUP)
+    part = rig.dir / "a_0001.mcap"
+    wait_for(lambda: part.exists() and part.stat().st_size and len(rig.samples(part)) == 3, "last values")
+    recorder.kill()
+    part.write_bytes(part.read_bytes()[:-9])
+    rig.run(*words, "--duration", 0)
+    equal([(line["value"]["symbol"], line["metadata"]["dds.carried"]) for line in node(rig, "read", part)],
+          [(f"S{n}", "true") for n in range(3)])
 
 
 NAMES_IDL = """

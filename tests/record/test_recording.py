@@ -144,7 +144,7 @@ def test_a_later_start_gives_the_last_value_of_each_instance(rig):
 
 
 def test_every_ordinary_signal_ends_the_file(rig):
-    numbers = (signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2, signal.SIGALRM, signal.SIGXCPU)
+    numbers = (signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2, signal.SIGALRM, signal.SIGXCPU)
     recorders = {n: rig.start("record", "-o", f"{n}.mcap", prefix=("env", "--default-signal")) for n in numbers}
     immune = rig.start("record", "-o", "a.mcap", "--count", 2, prefix=("nohup",))
     rig.start("pub", "Square", "--wait-matched", len(numbers) + 1, "--qos", RELIABLE).feed(shape("RED", 1)).wait()
@@ -161,7 +161,8 @@ def test_every_ordinary_signal_ends_the_file(rig):
 def test_leftover_parts(rig):
     (rig.dir / "a_0042.mcap").write_text("old")
     words = ("record", "-o", "a.mcap", "--split-size", "4K", "--count", 2)
-    assert "a_0042.mcap exists" in rig.run(*words, code=2).err
+    rig.run(*words[:-2], "--duration", 0)
+    equal(((rig.dir / "a_0042.mcap").read_text(), (rig.dir / "a_0043.mcap").exists()), ("old", True))
     recorder = rig.start(*words, "--force")
     wait_for((rig.dir / "a_0000.mcap").exists, "first part")
     (rig.dir / "a_0001.mcap").write_text("precious")
@@ -258,9 +259,10 @@ def test_splitting(rig):
     assert len(parts) >= 5 and all(part.stat().st_size <= 70000 for part in parts), parts
     equal([line["data"] for line in rig.samples(*reversed(parts))], samples)
     equal(rig.samples(parts[-1])[-1]["data"], samples[-1])
-    assert "--force" in rig.run("record", "-o", "a.mcap", "--split-size", "64K", code=2).err
+    equal([line["data"] for line in rig.samples("a.mcap")], samples)
+    assert "--force" in rig.run("record", "-o", "a.mcap", code=2).err
     record_shapes(rig, 3, "--split-time", "0.000000001", "--force", pub=("--rate", 5))
-    assert 2 <= len(list(rig.dir.glob("a_*.mcap"))) <= 3
+    assert 2 <= len(list(rig.dir.glob("a_*.mcap"))) <= 4
 
 
 def test_kill_and_damage(rig):

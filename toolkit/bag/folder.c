@@ -15,6 +15,7 @@
 #include "toolkit/bag/profiles.h"
 #include "toolkit/common/display.h"
 #include "toolkit/common/terminal.h"
+#include "toolkit/recording/parts.h"
 
 #define WITHOUT_METADATA "; to read the bag without it, name the .mcap or .db3 files"
 
@@ -184,18 +185,59 @@ static int list_files(struct folder *f, const char *prefix)
 				       prefix);
 }
 
+/* ---- a series ---- */
+
+/* Beside a file with the plain name, only those count that the recorder has numbered. */
+static int add_parts(struct folder *f, const char *name, bool has_plain)
+{
+	struct part_facts facts;
+	char path[PATH_MAX];
+	uint32_t *numbers;
+	size_t count;
+	int rc = parts_list(name, &numbers, &count) == -ENOMEM ? complain_failed("no memory")
+							       : EXIT_DONE;
+
+	for (size_t i = 0; i < count && rc == EXIT_DONE; i++)
+		if (parts_path(name, numbers[i], path) && parts_probe(path, numbers[i], &facts) &&
+		    (has_plain ? facts.is_numbered : facts.is_recording))
+			rc = add_file(f, path);
+	free(numbers);
+	f->is_series = f->file_count > (size_t)has_plain;
+	return rc;
+}
+
+static int open_file(struct folder *f, const char *path)
+{
+	char second[PATH_MAX];
+	const int rc = add_file(f, path);
+
+	return rc == EXIT_DONE && parts_path(path, 1, second) && access(second, F_OK) == 0
+		       ? add_parts(f, path, true)
+		       : rc;
+}
+
+static int open_missing(struct folder *f, const char *path, int error)
+{
+	const int rc = error == ENOENT ? add_parts(f, path, false) : EXIT_DONE;
+
+	return rc != EXIT_DONE || f->file_count > 0
+		       ? rc
+		       : complain_failed("cannot open %s: %s", path, strerror(error));
+}
+
 int folder_open(struct folder *f, const char *path)
 {
 	char prefix[PATH_MAX], metadata[PATH_MAX];
 	const char *slash = strrchr(path, '/');
 	struct stat status;
 
+	f->is_growing = parts_are_locked(path);
 	if (stat(path, &status) != 0)
-		return complain_failed("cannot open %s: %s", path, strerror(errno));
+		return open_missing(f, path, errno);
 	if (!S_ISDIR(status.st_mode)) {
 		snprintf(prefix, sizeof(prefix), "%.*s", slash ? (int)(slash + 1 - path) : 0, path);
 		return ends_with(path, ".yaml") ? read_metadata(f, prefix, path)
-						: add_file(f, path);
+						: open_file(f, path);
 	}
 	snprintf(prefix, sizeof(prefix), "%s%s", path, ends_with(path, "/") ? "" : "/");
 	/* rosbag2 writes the metadata last, so a crash leaves it missing or empty. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What one path of a command line names: a file, a folder of files, or a bag of rosbag2. */
+/* What one path of a command line names: a file, a series of parts, a folder of files, or a bag of rosbag2. */
 #ifndef APUS_TOOLKIT_BAG_FOLDER_H
 #define APUS_TOOLKIT_BAG_FOLDER_H
 
@@ -9,7 +9,9 @@
 struct folder {
 	char **files;
 	size_t file_count;
-	void *topics; /* a tsearch() tree of the QoS in metadata.yaml */
+	bool is_series;  /**< the files are parts, which their recorder may delete */
+	bool is_growing; /**< a recorder is writing them */
+	void *topics;    /* a tsearch() tree of the QoS in metadata.yaml */
 };
 
 /** Lists the files. A bag is named by its folder or its metadata.yaml. Returns an exit code;

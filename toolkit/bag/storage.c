@@ -67,7 +67,7 @@ static int open_db3(struct storage *s, const char *path, const struct mcap_reade
 		       : EXIT_DONE;
 }
 
-int storage_open(const char *path, const struct mcap_reader_options *o,
+int storage_open(const char *path, const struct mcap_reader_options *o, bool may_vanish,
 		 struct storage **storage_out)
 {
 	struct storage *s = *storage_out = calloc(1, sizeof(*s));
@@ -78,6 +78,8 @@ int storage_open(const char *path, const struct mcap_reader_options *o,
 	if (!s)
 		return complain_failed("no memory");
 	s->fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (s->fd < 0 && errno == ENOENT && may_vanish)
+		return STORAGE_VANISHED;
 	if (s->fd < 0 || fstat(s->fd, &status) != 0)
 		return complain_failed("cannot open %s: %s", shown(path), strerror(errno));
 	if (!S_ISREG(status.st_mode))

@@ -10,8 +10,11 @@
 
 struct storage;
 
-/** Returns an exit code; storage_close() is due in any case. `options->report` must be set. */
-int storage_open(const char *path, const struct mcap_reader_options *options,
+#define STORAGE_VANISHED (-1)
+
+/** Returns an exit code, or without a complaint STORAGE_VANISHED if the file `may_vanish` and is missing.
+ *  storage_close() is due in any case. `options->report` must be set. */
+int storage_open(const char *path, const struct mcap_reader_options *options, bool may_vanish,
 		 struct storage **storage_out);
 /** NULL is allowed. */
 void storage_close(struct storage *storage);

@@ -355,8 +355,8 @@ static void on_graph_change(const struct apus_graph_event *event, void *user)
 
 bool tap_may_forget(const struct source *s, uint64_t consumed_count)
 {
-	return s->last_entry <= consumed_count && !s->has_stream && !s->sequencer.held &&
-	       session_now_ns() >= s->forget_ns;
+	return s->last_entry <= consumed_count && s->has_begun && !s->has_stream &&
+	       !s->sequencer.held && session_now_ns() >= s->forget_ns;
 }
 
 /* The origin of a stored writer stays, since a store may bring its changes again. */
@@ -732,9 +732,12 @@ static void advance_fetches(struct tap *t, int64_t wait_ns)
 		if (s->has_dialect)
 			admit(t, s, s->type);
 		subscribe(t, s);
-		if (!s->has_begun)
-			t->handler->on_source(t->handler->user, s);
+		if (s->has_begun)
+			continue;
+		t->handler->on_source(t->handler->user, s);
+		tap_lock(t);
 		s->has_begun = true;
+		tap_unlock(t);
 	}
 }
 

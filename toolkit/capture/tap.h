@@ -43,6 +43,7 @@ struct source {
 	int64_t skipped_to;  /**< the writer has nothing between this change and the previous one */
 	void *user;          /**< the command's */
 	struct source *next; /**< all sources, the newest first */
+	int role;            /**< the command's; 0 at first */
 	uint64_t last_entry; /**< the command's: see tap_may_forget() */
 	int64_t number_offset; /**< a stream's number minus its writer's own, at the last change */
 	int64_t in_step_seq;   /**< the writer has not skipped ahead in front of this number */
@@ -60,7 +61,7 @@ struct source {
 	bool is_fetching, has_hash;
 	bool awaits_change;   /* under the lock: its first change starts a second fetch */
 	bool has_sent;        /* under the lock */
-	bool has_begun;       /* on_source has seen it */
+	bool has_begun;       /* on_source has seen it; written under the lock */
 	bool heeds_home_only; /* under the lock */
 	bool is_of_fast_dds;
 	bool has_dialect; /* its samples may need a conversion, which takes the type */

@@ -366,8 +366,12 @@ bool session_stopped(struct session *session)
 {
 	struct signalfd_siginfo info;
 
-	if (read(session->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info))
-		session->stopped = true;
+	if (read(session->signal_fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
+		const uint64_t bit = UINT64_C(1) << info.ssi_signo;
+
+		session->caught |= session->kept & bit;
+		session->stopped |= !(session->kept & bit);
+	}
 	look(session);
 	return session->stopped;
 }
@@ -388,7 +392,7 @@ enum session_event session_wait(struct session *session, int fd, int64_t deadlin
 		n = ppoll(fds, fd >= 0 ? 2 : 1, until_ns == APUS_INFINITE_NS ? NULL : &left, NULL);
 		if (session_stopped(session))
 			return SESSION_STOPPED;
-		if (n > 0 && fds[1].revents)
+		if ((n > 0 && fds[1].revents) || session->caught)
 			return SESSION_READY;
 		if (n == 0 && left_ns <= 0 && !is_look)
 			return SESSION_TIME_OVER;

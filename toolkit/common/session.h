@@ -65,6 +65,9 @@ struct session {
 	int signal_fd;              /**< -1: signals are not waited for */
 	bool stopped;               /**< a signal has asked for the end */
 	char shm_directory[128];    /**< as configured; "" for the user's */
+	/** The bit 1 << N for each signal N that is not to end the command, and for those that have come.
+	 *  session_wait() returns SESSION_READY until the command clears `caught`. */
+	uint64_t kept, caught;
 	bool verbose;
 	bool has_servers; /**< it is a client of Discovery Servers */
 	int64_t look_ns;  /**< when to look for news in the report; 0: it has not been asked for */

@@ -27,6 +27,22 @@ int read_size(const char *option, const char *text, uint64_t min, uint64_t max, 
 	return EXIT_DONE;
 }
 
+int read_period(const char *option, const char *text, int64_t *ns_out)
+{
+	const char *unit = text ? apus_unit_of(text) : NULL;
+	bool is_valid;
+
+	if (!text)
+		return EXIT_DONE;
+	if (!*unit || strcmp(unit, "d") == 0)
+		is_valid = apus_parse_scaled(text, (*unit ? 86400 : 1) * APUS_SECOND_NS, ns_out);
+	else
+		is_valid = apus_parse_duration(text, ns_out) && *ns_out != APUS_INFINITE_NS;
+	return is_valid ? EXIT_DONE
+			: complain("--%s %s: not a time such as 30, 0.5s, 10min, 12h or 7d", option,
+				   text);
+}
+
 int read_max_sample(const char *text, uint32_t *bytes_out)
 {
 	uint64_t bytes = 0;

@@ -364,7 +364,7 @@ static void scan(struct mcap_reader *r)
 					     .file_bytes = r->contents.file_bytes};
 	scan_file(&s, MCAP_MAGIC_BYTES);
 	free(s.records.data);
-	if (!ends_with_magic(r))
+	if (!ends_with_magic(r) && !r->options.is_growing)
 		remark(r, "the file is truncated, or is still being written; everything before "
 			  "the cut is read");
 }

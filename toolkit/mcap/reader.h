@@ -52,6 +52,7 @@ struct mcap_reader_options {
 	/** Receives a sentence for each damaged place; may be NULL. */
 	void (*report)(void *user, const char *problem);
 	void *user;
+	bool is_growing; /**< the file may still be written, so a missing end is not reported */
 };
 
 /**

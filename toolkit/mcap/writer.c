@@ -37,6 +37,7 @@ struct mcap_writer {
 	uint64_t offset;   /* the end of the last whole record */
 	uint64_t reserved; /* disk space is allocated up to here */
 	uint32_t crc;      /* of the section being written */
+	bool is_resumed;   /* so the data section has no checksum */
 
 	struct mcap_buffer chunk; /* Message records, uncompressed */
 	uint64_t chunk_start_ns, chunk_end_ns;
@@ -119,9 +120,13 @@ static int reserve(struct mcap_writer *w, uint64_t bytes)
 	uint64_t needed = w->offset + bytes + w->schemas.bytes + w->channels.bytes +
 			  w->overflow_bytes + w->index.bytes + ENDING_BYTES +
 			  (uint64_t)(w->channel_count + w->active_count) * MAP_ENTRY_BYTES;
-	const uint64_t ends[] = {needed + RESERVE_STEP_BYTES, needed};
+	const struct mcap_writer_options *o = w->options;
+	const uint64_t ends[] = {needed + (o->make_room ? 0 : RESERVE_STEP_BYTES), needed};
+	const int rc = o->make_room ? o->make_room(o->user, needed, needed - w->offset) : 0;
 	struct rlimit limit;
 
+	if (rc != 0)
+		return rc;
 	for (size_t i = 0; i < 2 && needed > w->reserved; i++) {
 		if (fallocate(w->fd, FALLOC_FL_KEEP_SIZE, (off_t)w->reserved,
 			      (off_t)(ends[i] - w->reserved)) == 0)
@@ -242,7 +247,7 @@ int mcap_writer_add_channel(struct mcap_writer *w, uint16_t schema, const char *
 
 /* ---- chunks ---- */
 
-int mcap_writer_write(struct mcap_writer *w, const struct mcap_message *m)
+static int add_to_chunk(struct mcap_writer *w, const struct mcap_message *m)
 {
 	const size_t header_bytes = MCAP_PREFIX_BYTES + MCAP_MESSAGE_HEADER_BYTES;
 	bool first = w->chunk.bytes == 0;
@@ -267,7 +272,14 @@ int mcap_writer_write(struct mcap_writer *w, const struct mcap_message *m)
 	w->by_id[m->channel].pending_bytes += m->bytes;
 	if (w->by_id[m->channel].pending++ == 0)
 		w->active[w->active_count++] = m->channel;
-	return w->chunk.bytes >= w->options->chunk_bytes ? mcap_writer_flush(w) : 0;
+	return 0;
+}
+
+int mcap_writer_write(struct mcap_writer *w, const struct mcap_message *m)
+{
+	const int rc = add_to_chunk(w, m);
+
+	return rc == 0 && w->chunk.bytes >= w->options->chunk_bytes ? mcap_writer_flush(w) : rc;
 }
 
 /* Builds the MessageIndex records of the open chunk in w->tail. */
@@ -425,6 +437,72 @@ int mcap_writer_flush(struct mcap_writer *w)
 	return 0;
 }
 
+/* ---- a file that exists ---- */
+
+struct mcap_writer *mcap_writer_resume(int fd, const struct mcap_writer_options *options)
+{
+	struct mcap_writer *w = calloc(1, sizeof(*w));
+
+	if (!w)
+		return NULL;
+	w->fd = fd;
+	w->options = options;
+	w->is_resumed = true;
+	w->reserved = UINT64_MAX;
+	return w;
+}
+
+void mcap_writer_seek(struct mcap_writer *w, uint64_t offset)
+{
+	w->offset = offset;
+}
+
+int mcap_writer_keep_definition(struct mcap_writer *w, struct mcap_input record)
+{
+	const bool is_schema = record.at[0] == MCAP_SCHEMA;
+	const uint32_t id = (uint32_t)mcap_load(record.at + MCAP_PREFIX_BYTES, 2);
+	struct mcap_buffer *copies = is_schema ? &w->schemas : &w->channels;
+	uint32_t *count = is_schema ? &w->schema_count : &w->channel_count;
+
+	*count = id > *count ? id : *count;
+	mcap_put_bytes(copies, record.at, record.left);
+	return copies->failed ? -ENOMEM : 0;
+}
+
+/* Whether the file goes on with the bytes of w->tail. */
+static bool has_tail(struct mcap_writer *w)
+{
+	uint8_t *found = mcap_extend(cleared(&w->packed), w->tail.bytes);
+
+	return found && !w->tail.failed &&
+	       pread(w->fd, found, w->tail.bytes, (off_t)w->offset) == (ssize_t)w->tail.bytes &&
+	       memcmp(found, w->tail.data, w->tail.bytes) == 0;
+}
+
+int mcap_writer_keep_chunk(struct mcap_writer *w, uint64_t start, enum mcap_compression compression,
+			   size_t data_bytes, struct mcap_input records)
+{
+	const size_t bytes = records.left;
+	struct mcap_message m;
+	struct mcap_input body;
+	uint8_t opcode;
+	int rc = 0;
+
+	while (rc == 0 && mcap_get_record(&records, &opcode, &body))
+		if (opcode == MCAP_MESSAGE && mcap_get_message(body, &m))
+			rc = add_to_chunk(w, &m);
+	if (rc != 0 || w->chunk.bytes != bytes)
+		return rc ? rc : -EILSEQ;
+	index_messages(w);
+	if (has_tail(w))
+		w->offset += w->tail.bytes;
+	else if ((rc = append_one(w, &w->tail)) != 0)
+		return rc;
+	index_chunk(w, start, mcap_compression_name(compression), data_bytes);
+	count_chunk(w);
+	return 0;
+}
+
 /* ---- the end of the file ---- */
 
 static int append_chunk_index(struct mcap_writer *w)
@@ -512,7 +590,7 @@ static int append_ending(struct mcap_writer *w, bool with_summary)
 	uint64_t summary_start;
 	int rc;
 
-	mcap_put(b, w->crc, 4);
+	mcap_put(b, w->is_resumed ? 0 : w->crc, 4);
 	mcap_end(b, record, 8);
 	rc = append_one(w, b);
 	summary_start = w->offset;

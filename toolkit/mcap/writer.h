@@ -23,6 +23,10 @@ struct mcap_writer_options {
 	size_t chunk_bytes; /**< a chunk is written once its records reach this size */
 	/** Where the chunk index overflows; NULL: the system's directory for temporary files. */
 	const char *directory;
+	/** May be NULL. Is called before the file, with its summary, grows by up to `more_bytes` to `file_bytes`,
+	 *  and returns 0 or an error. The writer then reserves no more than that. */
+	int (*make_room)(void *user, uint64_t file_bytes, uint64_t more_bytes);
+	void *user;
 };
 
 /** Starts a file at `fd`, which is empty and stays the caller's. The options are borrowed. */
@@ -44,6 +48,19 @@ int mcap_writer_write(struct mcap_writer *writer, const struct mcap_message *mes
 int mcap_writer_flush(struct mcap_writer *writer);
 /** Flushes, writes the summary and syncs. Returns the first error that the writer ever met. */
 int mcap_writer_finish(struct mcap_writer *writer);
+
+/* For mend.c, which rebuilds the state of a writer from its file. */
+
+/** A writer that has written nothing. NULL without memory. */
+struct mcap_writer *mcap_writer_resume(int fd, const struct mcap_writer_options *options);
+/** Moves the end of the file. */
+void mcap_writer_seek(struct mcap_writer *writer, uint64_t offset);
+/** Notes a Schema or Channel record that the file has. */
+int mcap_writer_keep_definition(struct mcap_writer *writer, struct mcap_input record);
+/** Notes the chunk from `start` to the end of the file, and completes its message indexes. */
+int mcap_writer_keep_chunk(struct mcap_writer *writer, uint64_t start,
+			   enum mcap_compression compression, size_t data_bytes,
+			   struct mcap_input records);
 
 /** Bytes in the file. */
 uint64_t mcap_writer_file_bytes(const struct mcap_writer *writer);

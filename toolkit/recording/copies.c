@@ -25,18 +25,18 @@ static struct copies_writer *writer_of(struct copies *c, const char *name)
 }
 
 struct copies_share *copies_share_of(struct copies *c, const char *name,
-				     struct recording_part *part)
+				     struct recording_part *part, struct copies_share **list)
 {
 	struct copies_writer *w = writer_of(c, name);
-	struct copies_share *s = w ? w->shares : NULL;
+	struct copies_share *s = *list;
 
-	while (s && s->part != part)
-		s = s->next;
+	while (s && s->writer != w)
+		s = s->next_of_part;
 	if (s || !w || !(s = malloc(sizeof(*s))))
 		return s;
-	*s = (struct copies_share){w->shares, w, part, .had.limit = UINT32_MAX / 2};
+	*s = (struct copies_share){w->shares, *list, w, part, .had.limit = UINT32_MAX / 2};
 	c->is_possible |= s->next != NULL;
-	return w->shares = s;
+	return w->shares = *list = s;
 }
 
 static bool has_had(const struct copies_share *s, int64_t seq, int64_t source_ns, int64_t slack_ns)

@@ -22,6 +22,7 @@ struct copies_writer {
 /** What one file has had of one writer. */
 struct copies_share {
 	struct copies_share *next; /**< of the writer */
+	struct copies_share *next_of_part;
 	struct copies_writer *writer;
 	struct recording_part *part;
 	struct apus_ranges had;
@@ -34,9 +35,9 @@ struct copies {
 	bool is_possible; /**< two files have a writer in common */
 };
 
-/** Finds or adds a share. The name is borrowed. NULL without memory. */
+/** Finds a share in the part's list, or adds it. The name is borrowed. NULL without memory. */
 struct copies_share *copies_share_of(struct copies *copies, const char *name,
-				     struct recording_part *part);
+				     struct recording_part *part, struct copies_share **list);
 /** Notes a change of a share, and returns true if it is a copy. `is_exact`: its copies have the same source time. */
 bool copies_note(struct copies_share *share, int64_t seq, int64_t source_ns, bool is_exact);
 /** Forgets all changes. */

@@ -6,6 +6,11 @@
  * decode them. Disposes and unregisters are no samples of the topic's type. They go to a second
  * channel, as messages of the type InstanceEvent. The end of a writer is a copy of its channel with the key
  * LAYOUT_ENDED and without messages, so that a bag of ROS gets no topic of a foreign type.
+ *
+ * Tools that rewrite a file drop channels without messages, and renumber the others. So each channel describes
+ * its writer in full, and the next channel with messages repeats an end in LAYOUT_DEPARTED.
+ *
+ * A part begins with the last values of earlier parts, on channels with the key LAYOUT_CARRIED.
  */
 #ifndef APUS_TOOLKIT_RECORDING_LAYOUT_H
 #define APUS_TOOLKIT_RECORDING_LAYOUT_H
@@ -17,6 +22,8 @@
 #define LAYOUT_WRITER           "dds.writer"
 #define LAYOUT_STREAM           "dds.stream"
 #define LAYOUT_ENDED            "dds.ended"
+#define LAYOUT_DEPARTED         "dds.departed"
+#define LAYOUT_CARRIED          "dds.carried"
 #define LAYOUT_QOS              "dds.qos"
 #define LAYOUT_PARTITION        "dds.partition.%u"
 #define LAYOUT_SEQUENCE_HIGH    "dds.sequence_high"

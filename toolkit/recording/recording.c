@@ -3,7 +3,9 @@
 #include "toolkit/recording/recording.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "toolkit/bag/storage.h"
 #include "toolkit/bag/unpack.h"
@@ -15,13 +17,17 @@
 #define PROBLEMS_SHOWN 20
 /* Files that stay open because opening them is slow. Each takes up to two descriptors and 2 MiB. */
 #define KEPT_MAX 256
+/* The oldest parts of a growing series stay open too, since their recorder may delete them next. */
+#define OLDEST_KEPT 32
 
 /* What a channel of an open part means. */
 struct recording_channel {
 	struct track *track;        /* NULL: its messages are skipped */
 	struct copies_share *share; /* NULL: the file does not name the writer */
-	bool has_events;
+	bool has_events, is_carried;
 	int64_t sequence_base;
+	uint64_t carried_ns; /* the log time of the latest carried value, */
+	int64_t known_seq;   /* and the track's read_seq before that time */
 };
 
 struct recording_end {
@@ -50,42 +56,78 @@ static void report_loss(struct recording_part *part, const char *problem)
 
 /* ---- parts ---- */
 
+static bool is_of_same_writer(const struct mcap_channel *events, const struct mcap_channel *data)
+{
+	const char *writer = mcap_channel_value(events, LAYOUT_WRITER);
+	const char *other = data ? mcap_channel_value(data, LAYOUT_WRITER) : NULL;
+
+	return !writer || (other && strcmp(writer, other) == 0);
+}
+
+/* The track of an event channel whose data channel a tool has dropped or renumbered. */
+static struct track *track_of_events(struct recording_part *part, const struct track_origin *origin,
+				     const struct mcap_channel *events)
+{
+	const uint32_t ids = storage_contents(part->storage).channel_ids;
+	const size_t bytes = strlen(events->topic), suffix = strlen(LAYOUT_EVENTS_SUFFIX);
+	char *topic = strndup(events->topic, bytes > suffix ? bytes - suffix : bytes);
+	/* With any schema, the type may be a built-in one. */
+	static const struct mcap_schema unnamed = {"", "", ""};
+	struct mcap_channel data = *events;
+	struct track *t;
+
+	if (!topic)
+		return NULL;
+	data.topic = topic;
+	data.schema = &unnamed;
+	for (uint32_t id = 0; id < ids; id++) {
+		const struct mcap_channel *c = storage_channel(part->storage, (uint16_t)id);
+
+		if (c && strcmp(c->topic, topic) == 0 &&
+		    (data.schema == &unnamed || is_of_same_writer(events, c)))
+			data.schema = c->schema;
+	}
+	t = track_of(&part->recording->tracks, origin, &data);
+	free(topic);
+	return t;
+}
+
 static bool map_channel(struct recording_part *part, const struct mcap_channel *c)
 {
 	struct recording *r = part->recording;
 	const struct track_origin origin = {r->catalog, part->folder,
 					    storage_contents(part->storage).profile};
 	const char *owner = mcap_channel_value(c, LAYOUT_EVENTS_OF);
+	const unsigned long owner_id = owner ? strtoul(owner, NULL, 10) : ULONG_MAX;
 	const char *high = mcap_channel_value(c, LAYOUT_SEQUENCE_HIGH);
 	struct recording_channel *meaning = &part->channels[c->id];
 
 	/* An event channel is defined after its data channel. */
-	if (owner && strtoul(owner, NULL, 10) < c->id) {
-		*meaning = part->channels[strtoul(owner, NULL, 10)];
+	if (owner_id < c->id &&
+	    is_of_same_writer(c, storage_channel(part->storage, (uint16_t)owner_id))) {
+		*meaning = part->channels[owner_id];
 		meaning->has_events = true;
+		meaning->is_carried = false;
 		return true;
 	}
-	meaning->track = track_of(&r->tracks, &origin, c);
+	meaning->has_events = owner && mcap_channel_value(c, LAYOUT_WRITER);
+	meaning->is_carried = !owner && mcap_channel_value(c, LAYOUT_CARRIED);
+	meaning->track = meaning->has_events ? track_of_events(part, &origin, c)
+					     : track_of(&r->tracks, &origin, c);
 	meaning->sequence_base = high ? (int64_t)(strtoul(high, NULL, 10) & INT32_MAX) << 32 : 0;
 	if (meaning->track && meaning->track->bad_qos)
 		report(part, "a channel's QoS cannot be read; the default QoS is used");
 	if (!meaning->track || !*meaning->track->writer)
 		return meaning->track != NULL;
-	meaning->share = copies_share_of(
-		&r->copies,
-		*meaning->track->stream ? meaning->track->stream : meaning->track->writer, part);
+	meaning->share = copies_share_of(&r->copies,
+					 *meaning->track->stream ? meaning->track->stream
+								 : meaning->track->writer,
+					 part, &part->shares);
 	return meaning->share != NULL;
 }
 
-static bool count_channel(struct recording *r, const struct mcap_channel *c,
-			  const struct recording_channel *meaning)
+static bool add_end(struct recording *r, struct track *t, const char *time_ns)
 {
-	const char *ended = mcap_channel_value(c, LAYOUT_ENDED);
-	struct track *t = meaning->track;
-
-	*(meaning->has_events ? &t->event_count : &t->sample_count) += c->message_count;
-	if (!ended)
-		return true;
 	if (r->end_count == r->end_room) {
 		struct recording_end *more =
 			reallocarray(r->ends, 2 * r->end_room + 1, sizeof(*more));
@@ -95,9 +137,47 @@ static bool count_channel(struct recording *r, const struct mcap_channel *c,
 		r->ends = more;
 		r->end_room = 2 * r->end_room + 1;
 	}
-	r->ends[r->end_count++] = (struct recording_end){strtoull(ended, NULL, 10), t};
+	r->ends[r->end_count++] = (struct recording_end){strtoull(time_ns, NULL, 10), t};
 	t->end_count++;
 	return true;
+}
+
+/* Reads a list of "WRITER@TIME". A writer that no part so far has had needs no end. */
+static bool add_departures(struct recording *r, const char *list)
+{
+	for (const char *at; list && (at = strchr(list, '@')); list = strchr(at, ' ')) {
+		size_t bytes;
+
+		list += *list == ' ';
+		bytes = (size_t)(at - list);
+		for (struct track *t = r->tracks; t && bytes > 0; t = t->next)
+			if (strncmp(t->writer, list, bytes) == 0 && !t->writer[bytes] &&
+			    !add_end(r, t, at + 1))
+				return false;
+	}
+	return true;
+}
+
+static bool count_channel(struct recording_part *part, const struct mcap_channel *c)
+{
+	const struct recording_channel *meaning = &part->channels[c->id];
+	const uint64_t start_ns = storage_contents(part->storage).start_ns;
+	const char *ended = mcap_channel_value(c, LAYOUT_ENDED);
+	struct track *t = meaning->track;
+
+	if (c->message_count > 0 && start_ns < t->first_ns) {
+		t->sample_count -= t->first_carried_count;
+		t->first_carried_count = 0;
+		t->first_ns = start_ns;
+	}
+	if (meaning->is_carried)
+		t->carried_count += c->message_count;
+	if (meaning->is_carried && start_ns == t->first_ns)
+		t->first_carried_count += c->message_count;
+	if (!meaning->is_carried || start_ns == t->first_ns)
+		*(meaning->has_events ? &t->event_count : &t->sample_count) += c->message_count;
+	return (!ended || add_end(part->recording, t, ended)) &&
+	       add_departures(part->recording, mcap_channel_value(c, LAYOUT_DEPARTED));
 }
 
 static bool map_channels(struct recording_part *part, bool count)
@@ -107,11 +187,14 @@ static bool map_channels(struct recording_part *part, bool count)
 	part->channels = calloc(ids + 1, sizeof(*part->channels));
 	for (uint32_t id = 0; part->channels && id < ids; id++) {
 		const struct mcap_channel *c = storage_channel(part->storage, (uint16_t)id);
-		const struct recording_channel *meaning = &part->channels[id];
 
 		if (c && !map_channel(part, c))
 			return false;
-		if (c && count && meaning->track && !count_channel(part->recording, c, meaning))
+	}
+	for (uint32_t id = 0; part->channels && count && id < ids; id++) {
+		const struct mcap_channel *c = storage_channel(part->storage, (uint16_t)id);
+
+		if (c && part->channels[id].track && !count_channel(part, c))
 			return false;
 	}
 	return part->channels != NULL;
@@ -125,14 +208,20 @@ static void close_part(struct recording_part *part)
 	part->channels = NULL;
 }
 
+static bool has_vanished(const struct recording_part *part)
+{
+	return part->folder->is_series && access(part->path, F_OK) != 0;
+}
+
 /* Only the first opening of a file reports its damage and counts its messages. */
 static int open_part(struct recording_part *part, bool first_time)
 {
+	const struct mcap_reader_options options = {
+		.report = report, .user = part, .is_growing = part->folder->is_growing};
 	int rc;
 
 	part->quiet = !first_time;
-	rc = storage_open(part->path, &(struct mcap_reader_options){.report = report, .user = part},
-			  &part->storage);
+	rc = storage_open(part->path, &options, part->folder->is_series, &part->storage);
 	if (rc == EXIT_DONE && !map_channels(part, first_time))
 		rc = complain_failed("no memory");
 	part->quiet = false;
@@ -164,6 +253,7 @@ static int survey_part(struct recording *r, struct recording_part *part)
 	if (c->message_count > 0 && c->end_ns > r->end_ns)
 		r->end_ns = c->end_ns;
 	part->stays_open = r->part_count == 1 ||
+			   (part->folder->is_growing && r->part_count <= OLDEST_KEPT) ||
 			   (storage_opens_slowly(part->storage) && r->kept_count++ < KEPT_MAX);
 	put_aside(part);
 	return part->profile && part->library ? EXIT_DONE : complain_failed("no memory");
@@ -173,9 +263,13 @@ static int add_part(struct recording *r, const struct folder *folder, const char
 {
 	struct recording_part part = {.path = path, .recording = r, .folder = folder}, *copy;
 	struct stat status;
+	int rc;
 
 	if (stat(path, &status) != 0)
-		return complain_failed("cannot open %s: %s", shown(path), strerror(errno));
+		return folder->is_series && errno == ENOENT
+			       ? EXIT_DONE
+			       : complain_failed("cannot open %s: %s", shown(path),
+						 strerror(errno));
 	/* A recorder that is killed while it starts a new part leaves that part empty. */
 	if (r->part_count > 0 && status.st_size == 0) {
 		report(&part, "the file is empty");
@@ -184,7 +278,7 @@ static int add_part(struct recording *r, const struct folder *folder, const char
 	/* A shell pattern for all files of a bag names each part again through metadata.yaml. */
 	part.device = status.st_dev;
 	part.inode = status.st_ino;
-	for (size_t i = 0; i < r->part_count; i++)
+	for (size_t i = 0; i < r->part_count && (!folder->is_series || r->folder_count > 1); i++)
 		if (r->parts[i]->device == part.device && r->parts[i]->inode == part.inode)
 			return EXIT_DONE;
 	copy = malloc(sizeof(*copy));
@@ -192,7 +286,11 @@ static int add_part(struct recording *r, const struct folder *folder, const char
 		return complain_failed("no memory");
 	*copy = part;
 	r->parts[r->part_count++] = copy;
-	return survey_part(r, copy);
+	rc = survey_part(r, copy);
+	if (rc != STORAGE_VANISHED)
+		return rc;
+	free(r->parts[--r->part_count]);
+	return EXIT_DONE;
 }
 
 static int by_start(const void *left, const void *right)
@@ -278,8 +376,13 @@ void recording_rewind(struct recording *r, int64_t from_ns, int64_t to_ns)
 	r->current = NULL;
 	r->next_part = r->next_end = 0;
 	r->from_ns = from_ns ? after_start(r, from_ns) : 0; /* an index may misstate the start */
-	if (r->from_ns <= r->to_ns)
+	r->skips_carried = r->from_ns > 0 && (r->from_ns <= r->to_ns || r->to_ns == 0);
+	r->has_read = false;
+	if (r->from_ns <= r->to_ns) {
 		copies_clear(&r->copies);
+		for (struct track *t = r->tracks; t; t = t->next)
+			t->read_seq = 0;
+	}
 	r->to_ns = after_start(r, to_ns);
 }
 
@@ -307,9 +410,14 @@ static void activate(struct recording *r, struct recording_part *part)
 		return;
 	if ((!part->storage && open_part(part, false) != EXIT_DONE) ||
 	    !storage_seek(part->storage, r->from_ns, r->to_ns)) {
-		report_loss(part, "the file cannot be read; its messages are skipped");
+		/* Without its oldest parts, a recording only starts later. */
+		if (!has_vanished(part))
+			report_loss(part, "the file cannot be read; its messages are skipped");
+		else if (r->has_read)
+			report_loss(part, "the recorder has deleted this part before it was read");
 		return;
 	}
+	r->has_read = true;
 	part->next_active = NULL;
 	part->is_active = true;
 	*link_to(r, NULL) = part;
@@ -414,11 +522,21 @@ static bool decode_event(const struct mcap_message *m, struct apus_raw_sample *s
 	return true;
 }
 
+/* Whether reading has passed the original of a carried value, or another part's copy of it. */
+static bool has_passed(const struct recording *r, struct recording_channel *meaning,
+		       uint64_t time_ns, int64_t seq)
+{
+	if (meaning->carried_ns != time_ns)
+		meaning->known_seq = meaning->track->read_seq;
+	meaning->carried_ns = time_ns;
+	return r->skips_carried || seq <= meaning->known_seq;
+}
+
 /* Returns false for a head that is damaged or a copy. */
 static bool read_head(struct recording *r, struct recording_part *part, struct apus_raw_sample *s)
 {
 	struct mcap_message *m = &part->head;
-	const struct recording_channel *meaning = &part->channels[m->channel];
+	struct recording_channel *meaning = &part->channels[m->channel];
 
 	if (is_packed(m->data, m->bytes)) {
 		part->contents.compressions |= 1U << MCAP_ZSTD;
@@ -436,6 +554,10 @@ static bool read_head(struct recording *r, struct recording_part *part, struct a
 		report_loss(part, "an instance event is malformed; it is skipped");
 		return false;
 	}
+	if (meaning->is_carried && has_passed(r, meaning, m->log_time_ns, s->seq))
+		return false;
+	if (s->seq > meaning->track->read_seq)
+		meaning->track->read_seq = s->seq;
 	/* Each writer of a stream has its own source times, and the log time stands in for a missing one. */
 	return !meaning->share || s->kind == KIND_WRITER_ENDED ||
 	       !copies_note(meaning->share, s->seq, s->source_time_ns,

@@ -2,7 +2,8 @@
 /*
  * Reads recordings as DDS data: those of `apus record` (layout.h), the bags of rosbag2, and any other
  * MCAP file with CDR messages. The files are merged in order of time. A file is read only while the
- * merge is within its times. A change that several files hold comes once. Damage is reported with
+ * merge is within its times. A change that several files hold comes once, and so
+ * does a last value that parts repeat. Damage is reported with
  * complain(), and skipped.
  */
 #ifndef APUS_TOOLKIT_RECORDING_RECORDING_H
@@ -23,6 +24,7 @@ struct recording_part {
 	uint64_t device, inode;
 	struct storage *storage; /* NULL while closed, like `channels` */
 	struct recording_channel *channels;
+	struct copies_share *shares;
 	bool stays_open, quiet, is_active;
 	struct recording_part *next_active;
 	struct mcap_message head; /* the next message of an active part */
@@ -45,6 +47,8 @@ struct recording {
 	struct recording_part *active;  /* in order of their start */
 	struct recording_part *current; /* its head has been yielded */
 	uint64_t from_ns, to_ns;
+	bool skips_carried; /* their originals lie in front of from_ns */
+	bool has_read;      /* a part has been read since the rewind */
 	struct mcap_codec codec;
 	struct mcap_buffer unpacked;
 };

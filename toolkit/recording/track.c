@@ -181,6 +181,7 @@ static struct track *make_track(const struct track_origin *o, const struct mcap_
 		return NULL;
 	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
 		t->data.texts[i] = strdup(value_or(c, LAYOUT_POLICY_DATA(i), ""));
+	t->first_ns = UINT64_MAX;
 	t->name = strdup(topic);
 	t->writer = strdup(value_or(c, LAYOUT_WRITER, ""));
 	t->stream = strdup(value_or(c, LAYOUT_STREAM, ""));

@@ -32,7 +32,11 @@ struct track {
 	uint32_t digest; /**< of what tells tracks apart, to find one among thousands */
 	uint64_t sample_count, event_count; /**< as the index or the scan says */
 	uint64_t end_count;
-	bool is_selected; /**< for the caller, like the next */
+	/** Values that parts repeat from earlier ones. `sample_count` has those of the track's first part. */
+	uint64_t carried_count;
+	uint64_t first_carried_count, first_ns; /* of that part */
+	int64_t read_seq;                       /* the highest that reading has passed */
+	bool is_selected;                       /**< for the caller, like the next */
 	void *user;
 };
 

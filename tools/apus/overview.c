@@ -58,6 +58,7 @@ struct overview {
 	struct printer printer;
 	const struct row *printer_row;
 	int64_t rate_ns; /* when the present interval began */
+	bool has_rates;
 };
 
 bool overview_takes_qos(const struct qos_words *words)
@@ -271,8 +272,11 @@ static void print_rates(struct overview *v, bool is_last)
 	/* The tap has stopped before the last interval. */
 	for (const struct row *row = v->rows; is_last && row; row = row->next)
 		has_samples |= row->meter.samples > 0;
-	if (is_last && (!has_samples || (is_table && isatty(STDOUT_FILENO) && !has_enough(v))))
+	/* A short rest would replace good rates in a table by poor ones. */
+	if (is_last && (!has_samples ||
+			(is_table && v->has_rates && now_ns - v->rate_ns < METER_INTERVAL_NS / 2)))
 		return;
+	v->has_rates = true;
 	if (is_table && isatty(STDOUT_FILENO))
 		fputs(v->rows ? "\033[H\033[J" : "\033[H\033[Jno writer has been found yet",
 		      stdout);

@@ -112,6 +112,12 @@ bool backlog_push(struct backlog *b, struct source *source, const struct apus_ra
 	return true;
 }
 
+size_t backlog_bytes(struct backlog *b)
+{
+	/* Relaxed: the figure is only shown. One block is always open. */
+	return atomic_load_explicit(&b->queued_bytes, memory_order_relaxed) - BLOCK_BYTES;
+}
+
 const struct backlog_entry *backlog_pop(struct backlog *b)
 {
 	for (;;) {

@@ -45,6 +45,9 @@ bool backlog_has_room(struct backlog *backlog);
 bool backlog_push(struct backlog *backlog, struct source *source,
 		  const struct apus_raw_sample *sample);
 
+/** The memory of the blocks that are full and unread, roughly. Any thread. */
+size_t backlog_bytes(struct backlog *backlog);
+
 /** The next entry, valid until the next call; NULL if there is none now. The consumer. */
 const struct backlog_entry *backlog_pop(struct backlog *backlog);
 /** True once when there is room again after a refusal. The consumer. */

@@ -29,6 +29,11 @@ void steady_init(struct steady_clock *c)
 	*c = (struct steady_clock){now_ns + offset_ns, offset_ns};
 }
 
+int64_t steady_now(const struct steady_clock *c)
+{
+	return session_now_ns() + c->start_offset_ns;
+}
+
 int64_t steady_time(struct steady_clock *c, int64_t wall_ns)
 {
 	int64_t ns;

@@ -18,6 +18,8 @@ struct steady_clock {
 };
 
 void steady_init(struct steady_clock *clock);
+/** The log time now. Any thread, also during other calls. */
+int64_t steady_now(const struct steady_clock *clock);
 /** The log time of a recent time on the wall clock. */
 int64_t steady_time(struct steady_clock *clock, int64_t wall_ns);
 

@@ -261,7 +261,8 @@ const struct command cmd_info = {
 	"info",
 	"FILE... [OPTIONS]",
 	"Summarise a recording, or print its samples.",
-	"FILE is an MCAP file, a folder of such files, or a ROS 2 bag or one of its files.\n"
+	"FILE is an MCAP file, the name of a split recording, a folder of files, or a ROS 2 bag or one\n"
+	"of its files.\n"
 	"With --samples: {\"topic\",\"writer\",\"seq\",\"source_time\",\"reception_time\",\"state\",\"data\"};\n"
 	"times in nanoseconds since 1970, state one of alive, disposed, unregistered. A sample that\n"
 	"cannot be decoded has \"payload\", in Base64, in place of \"data\".\n"

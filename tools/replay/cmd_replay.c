@@ -90,7 +90,7 @@ struct replay {
 	struct values values;
 	struct session session;
 	struct recording recording;
-	struct preroll preroll;
+	struct last_values preroll;
 	struct sim_clock clock;
 	struct succession succession;
 	struct pace pace;
@@ -247,7 +247,7 @@ static uint64_t durable_changes(const struct track *t)
 	const struct output *o = t->user;
 
 	return o && o->player.qos.durability != APUS_VOLATILE
-		       ? t->sample_count + t->event_count + t->end_count
+		       ? t->sample_count + t->event_count + t->end_count + t->carried_count
 		       : 0;
 }
 
@@ -398,15 +398,16 @@ static int publish_preroll(struct replay *r)
 {
 	int rc = EXIT_DONE;
 
-	for (struct preroll_change *c = r->preroll.first;
-	     c && rc == EXIT_DONE && !r->session.stopped; c = c->next) {
-		struct output *o = c->track->user;
+	for (struct last_value *c = r->preroll.first; c && rc == EXIT_DONE && !r->session.stopped;
+	     c = c->next) {
+		const struct track *t = ((const struct player *)c->owner->user)->track;
+		struct output *o = t->user;
 
 		if (c->sample.kind == KIND_WRITER_ENDED) {
 			succession_end(&r->succession, &o->player);
 		} else if (!o->is_gone) {
 			succession_begin(&r->succession, &o->player);
-			rc = publish(r, c->track, &c->sample);
+			rc = publish(r, t, &c->sample);
 		}
 	}
 	return rc;
@@ -621,7 +622,7 @@ static int run(const struct command *command, int argc, char **argv)
 		free(o);
 	}
 	succession_fini(&r.succession);
-	preroll_fini(&r.preroll);
+	last_values_fini(&r.preroll);
 	sim_clock_fini(&r.clock);
 	recording_close(&r.recording);
 	catalog_fini(&r.values.catalog);
@@ -632,8 +633,9 @@ const struct command cmd_replay = {
 	"replay",
 	"FILE... [OPTIONS]",
 	"Publish a recording with its QoS and timing.",
-	"FILE is an MCAP file with CDR messages, a folder of such files, or a ROS 2 bag or one of its\n"
-	"files. Several files are merged in order of time. Of a truncated or damaged file, everything\n"
+	"FILE is an MCAP file with CDR messages, the name of a split recording, a folder of files,\n"
+	"or a ROS 2 bag or one of its files.\n"
+	"Several files are merged in order of time. Of a truncated or damaged file, everything\n"
 	"intact is played, with a warning; the exit code is 3 if damage has cost messages.\n"
 	"On a terminal, the space bar pauses and resumes, and s or the right arrow steps by one sample.\n"
 	"A replay of ROS topics obeys ROS_DOMAIN_ID and ROS's other variables.\n\n" ENDPOINT_QOS_HELP,

@@ -36,7 +36,7 @@ struct known_key {
 static void choose_history(struct apus_qos *qos, const struct track *t,
 			   const struct player_options *o)
 {
-	uint64_t changes = t->sample_count + t->event_count;
+	uint64_t changes = t->sample_count + t->event_count + t->carried_count;
 	bool one_instance = t->publication.keyed && !t->type; /* all instances look alike */
 
 	if (qos->durability == APUS_VOLATILE) {

@@ -3,6 +3,7 @@
 #ifndef APUS_TOOLS_REPLAY_PLAYER_H
 #define APUS_TOOLS_REPLAY_PLAYER_H
 
+#include "toolkit/capture/last_values.h"
 #include "toolkit/recording/recording.h"
 
 struct player_options {
@@ -27,6 +28,7 @@ struct player {
 	struct unacked
 		*unacked; /* by key hash; NULL: a write may replace an unacknowledged change */
 	uint32_t wait_count;
+	struct last_owner preroll; /* see preroll.h */
 	/* See succession.h. */
 	struct succession_topic *topic;
 	struct player *next_of_topic;

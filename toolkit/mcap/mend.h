@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Ends a file that an mcap_writer has left without its summary. */
+#ifndef APUS_TOOLKIT_MCAP_MEND_H
+#define APUS_TOOLKIT_MCAP_MEND_H
+
+/**
+ * Gives the file at `fd` its index, in place, so that it needs little room and keeps its links. Every message
+ * that a reader could get stays. A damaged place becomes a private record, which readers skip.
+ * Returns 0, 1 if there was such a place, or -errno. An interrupted call can be repeated.
+ */
+int mcap_mend(int fd);
+
+#endif
