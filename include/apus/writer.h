@@ -173,8 +173,8 @@ APUS_API int apus_loan(struct apus_writer *writer, void **sample_out);
  * of an image. Set all other members and each sequence's `length` first. The call overwrites each `data`
  * with a pointer into the payload. Fill the elements, then pass `sample` to apus_write_loaned() or
  * apus_discard_loan(), after which those pointers are invalid. Members may change meanwhile, and a
- * loaned sequence may shrink but not grow. If a change moves loaned elements, the write copies them.
- * Any thread. Returns 0; APUS_EINVAL if a sequence is empty or not in the sample, or the sample has a loan;
+ * loaned sequence may be empty or shrink, but not grow. If a change moves loaned elements, the write copies them.
+ * Any thread. Returns 0; APUS_EINVAL if a sequence is not in the sample, or the sample has a loan;
  * APUS_ENOTSUP unless the elements are numbers or unpadded structs of numbers, and aligned in the payload;
  * APUS_ELIMIT (`loans`, max_sample_bytes), APUS_EENCODING, APUS_ENOMEM or APUS_ECLOSED.
  */
