@@ -18,7 +18,8 @@ if bpf_clang.found() and libbpf.found()
   filter_object = custom_target(input: 'kernel/filter.bpf.c', output: 'filter.bpf', depend_files: 'kernel/filter_maps.h',
     command: [bpf_clang, '--target=bpf', '-O2', '-g', '-Wall', '-fdebug-compilation-dir=.',
               '-idirafter', libbpf.get_variable('includedir'),
-              '-idirafter', '/usr/include' / host_machine.cpu_family() + '-linux-gnu', '-c', '@INPUT@', '-o', '@OUTPUT@'])
+              '-idirafter', meson.get_external_property('sys_root', '') + '/usr/include' / host_machine.cpu_family() + '-linux-gnu',
+              '-c', '@INPUT@', '-o', '@OUTPUT@'])
   dpdk_sources += ['kernel/filter.c', custom_target(input: filter_object, output: 'filter_object.h', capture: true,
     command: [find_program('python3'), '-c', 'import sys; print(*open(sys.argv[1], "rb").read(), sep=",")', '@INPUT@'])]
 else
