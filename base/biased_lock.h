@@ -184,6 +184,19 @@ static APUS_ALWAYS_INLINE uint32_t apus_biased_lock_holder(const struct apus_bia
 	return atomic_load_explicit(&lock->futex.word, memory_order_relaxed) & FUTEX_TID_MASK;
 }
 
+/** apus_thread_id(), without that call for the thread that has the bias. */
+static APUS_ALWAYS_INLINE uint32_t apus_biased_lock_caller(const struct apus_biased_lock *lock)
+{
+	/* Relaxed, all three: only the calling thread can have stored its own pointer, and its id with it. */
+	struct apus_lock_owner *own = atomic_load_explicit(&lock->bias, memory_order_relaxed);
+
+	return own && atomic_load_explicit(&own->thread, memory_order_relaxed) ==
+				       __builtin_thread_pointer()
+		       ? atomic_load_explicit(&own->id,
+					      memory_order_relaxed) /* relaxed: see above */
+		       : apus_thread_id();
+}
+
 /** For the holder: true if another thread waits. */
 static inline bool apus_biased_lock_is_wanted(const struct apus_biased_lock *lock)
 {

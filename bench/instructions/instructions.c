@@ -46,6 +46,7 @@ enum feature {
 	CPP = 1 << 9,
 	PACKED = 1 << 10, /* a poll sends what has been written */
 	WAITSET = 1 << 11,
+	QUEUE = 1 << 12,
 	FEED = PACKED | DURABLE,
 	MARKET = FILTER | DEADLINE | STANDBY | EXCLUSIVE | DURABLE,
 };
@@ -73,6 +74,7 @@ static struct apus_writer *writer, *writers[TOPICS_MAX];
 static struct apus_reader *reader, *readers[TOPICS_MAX];
 static struct apus_condition *conditions[TOPICS_MAX];
 static struct apus_waitset *waitset;
+static struct apus_event_queue *queue;
 static bool is_counting;
 
 static void must(int rc)
@@ -115,6 +117,8 @@ static void open_topic(const struct workload *w, const char *topic)
 	set_qos(w, &qos);
 	ro.filter_expression = w->features & FILTER ? MARKET_FILTER : NULL;
 	must(apus_reader_new(receiver, &ro, &reader));
+	if (queue)
+		must(apus_event_queue_add(queue, reader, NULL));
 }
 
 /* Moves the clock, and lets the timers do their work. */
@@ -160,6 +164,17 @@ static uint32_t read_id(const struct apus_sample *sample)
 	return decoded.head.id;
 }
 
+static uint32_t take_events(void)
+{
+	const struct apus_event *events;
+	const int count = apus_event_queue_take(queue, &events);
+	uint32_t taken = 0;
+
+	for (int i = 0; i < count; i++)
+		taken += events[i].value != NULL;
+	return taken;
+}
+
 /* One turn of a strategy's loop. Returns the number of samples. */
 static uint32_t take_feed(uint32_t topics)
 {
@@ -168,6 +183,8 @@ static uint32_t take_feed(uint32_t topics)
 	int count = (int)topics, taken = 0;
 
 	apus_worker_poll(receiver, 0);
+	if (queue)
+		return take_events();
 	if (waitset)
 		count = apus_waitset_wait(waitset, ready, topics, 0);
 	for (int i = 0; i < count; i++) {
@@ -202,6 +219,8 @@ static void play_feed(const struct workload *w, uint32_t count)
 				break;
 		}
 	}
+	/* A poll that follows no write does the writers' bookkeeping, which has to count. */
+	apus_worker_poll(sender, 0);
 }
 
 /* To compare C++ with C. */
@@ -258,6 +277,10 @@ static const struct workload workloads[] = {
 	{"feed", play_feed, &bench_Named_type, FEED, 1, 15},
 	{"feed-waitset", play_feed, &bench_Named_type, FEED | WAITSET, 1, 15},
 	{"feed-udp", play_feed, &bench_Named_type, FEED | UDP, 1, 15},
+	{"queue", play_feed, &bench_Named_type, FEED | QUEUE, 1, 15},
+	{"queue-udp", play_feed, &bench_Named_type, FEED | QUEUE | UDP, 1, 15},
+	{"queue-standby", play_feed, &bench_Named_type,
+	 FEED | QUEUE | STANDBY | EXCLUSIVE | DEADLINE, 1, 15},
 	{"plain", play_singly, &bench_Plain_type},
 	{"plain-udp", play_singly, &bench_Plain_type, UDP},
 	{"best-effort", play_singly, &bench_Plain_type, BEST_EFFORT},
@@ -300,6 +323,8 @@ static void run(const struct workload *w)
 	receiver = open_participant(DOMAIN, "socket", settings);
 	fixed_clock_add(sender);
 	fixed_clock_add(receiver);
+	if (w->features & QUEUE)
+		must(apus_event_queue_create(receiver, &queue));
 	if (w->features & WAITSET)
 		must(apus_waitset_create(&waitset));
 	for (uint32_t i = 0; i <= w->more_topics; i++) {

@@ -32,7 +32,16 @@ int apus_dp_write_ring_create(struct apus_writer *w, uint32_t bytes);
 void apus_dp_write_ring_destroy(struct apus_writer *w);
 
 /** True if the caller is the thread that polls the writer's worker, and no earlier sample or error is in the ring. */
-bool apus_dp_is_driving(const struct apus_writer *w);
+static APUS_ALWAYS_INLINE bool apus_dp_is_driving(const struct apus_writer *w)
+{
+	const struct apus_dp_worker *worker = w->worker;
+
+	return apus_dp_write_rings_watcher(worker) == apus_biased_lock_caller(&worker->turn.lock) &&
+	       !worker->spawned && worker->config.coalesces &&
+	       /* Relaxed: see note_refusal() in write_ring.c. */
+	       !atomic_load_explicit(&w->ring->refusal, memory_order_relaxed) &&
+	       apus_dp_write_ring_is_empty(w->ring);
+}
 
 /** The ring cannot take this change, and has been emptied so that the caller can write it directly. */
 #define APUS_DP_NOT_QUEUED 1

@@ -187,17 +187,6 @@ static int drain_to(struct apus_writer *w, uint64_t end, struct apus_dp_room_wai
 	return rc;
 }
 
-APUS_ALWAYS_INLINE bool apus_dp_is_driving(const struct apus_writer *w)
-{
-	const struct apus_dp_worker *worker = w->worker;
-
-	/* Relaxed: see note_refusal(). */
-	return apus_dp_write_rings_watcher(worker) == apus_thread_id() && !worker->spawned &&
-	       worker->config.coalesces &&
-	       !atomic_load_explicit(&w->ring->refusal, memory_order_relaxed) &&
-	       apus_dp_write_ring_is_empty(w->ring);
-}
-
 static bool spin_for_worker(const struct apus_writer *w, uint64_t head)
 {
 	const struct apus_dp_worker *worker = w->worker;

@@ -550,40 +550,62 @@ static APUS_ALWAYS_INLINE void stage(struct context *c, const struct apus_wire_p
 					     &item->lookups[k]);
 }
 
+/* Gives a run to each reader that it is for. `items` are those of the run, if it has any. Returns false if the pass has
+ * to stop. */
+static APUS_NOINLINE bool on_run(struct context *c, const struct apus_wire_run *run,
+				 struct apus_dp_reader_state *found, const struct staged *items,
+				 uint32_t offset)
+{
+	const struct apus_eid writer = run->head.writer, reader = run->head.reader;
+
+	c->run = run;
+	c->writer_eid = writer;
+	c->writer = source_guid(c, writer);
+	c->found = found;
+	if (c->pass &&
+	    !is_due_at(c, (struct subject){writer, reader, run->next}, offset + run->offset))
+		return !c->pass->waits_for;
+	apus_counter_add(&c->worker->counters.rx_submessages, run->count);
+	for (struct apus_dp_reader_state *s = first_for(c, writer, reader); s;
+	     s = next_for(s->chain_next, c, reader)) {
+		const struct staged *own = items;
+
+		while (own->run == run && own->state != s)
+			own++;
+		apus_dp_reader_run(s, run, own->run == run ? own->lookups : NULL, &c->origin,
+				   c->now);
+	}
+	return true;
+}
+
 /* Returns false if the pass has to stop. */
 static APUS_ALWAYS_INLINE bool on_part(struct context *c, const struct apus_wire_part *part,
 				       uint32_t offset)
 {
 	struct stages stages;
 	const struct staged *items = stages.items;
+	uint32_t named_count = 0;
 
 	stage(c, part, &stages);
 	for (uint32_t i = 0; i < part->run_count; i++) {
-		const struct apus_wire_run *run = c->run = &part->runs[i];
-		const struct apus_eid writer = run->head.writer, reader = run->head.reader;
+		const struct apus_wire_run *run = &part->runs[i];
+		struct apus_dp_reader_state *s = stages.found[i];
 
-		c->writer_eid = writer;
-		c->writer = source_guid(c, writer);
-		c->found = stages.found[i];
 		while (items->run && items->run < run)
 			items++;
-		if (c->pass && !is_due_at(c, (struct subject){writer, reader, run->next},
-					  offset + run->offset)) {
-			if (c->pass->waits_for)
-				return false;
-			continue;
-		}
-		apus_counter_add(&c->worker->counters.rx_submessages, run->count);
-		for (struct apus_dp_reader_state *s = first_for(c, writer, reader); s;
-		     s = next_for(s->chain_next, c, reader)) {
-			const struct staged *own = items;
-
-			while (own->run == run && own->state != s)
-				own++;
-			apus_dp_reader_run(s, run, own->run == run ? own->lookups : NULL,
+		/* Mostly a run names the only reader of its writer here. */
+		if (APUS_LIKELY(s && s->reader->eid.value == run->head.reader.value && !c->pass &&
+				!s->net.group_mode)) {
+			named_count += run->count;
+			apus_dp_reader_run(s, run, items->run == run ? items->lookups : NULL,
 					   &c->origin, c->now);
+		} else if (!on_run(c, run, s, items, offset)) {
+			return false;
 		}
 	}
+	apus_counter_add(&c->worker->counters.rx_submessages, named_count);
+	if (named_count)
+		note_evidence(c, false);
 	return true;
 }
 

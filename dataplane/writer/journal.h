@@ -54,6 +54,8 @@ static APUS_ALWAYS_INLINE void apus_dp_journal_add(struct apus_dp_writer *w, uin
 	if (!w->share.note_count++) {
 		j->writers[j->writer_count++] = w;
 		j->subflow_count += w->routes.network_count;
+		if (APUS_UNLIKELY(j->subflow_count > APUS_DP_JOURNAL_SUBFLOWS) && at)
+			j->bytes = APUS_DP_JOURNAL_BYTES;
 	}
 	if (slot == APUS_SHM_NO_SLOT)
 		return;
@@ -64,8 +66,7 @@ static APUS_ALWAYS_INLINE void apus_dp_journal_add(struct apus_dp_writer *w, uin
 
 static APUS_ALWAYS_INLINE bool apus_dp_journal_is_full(const struct apus_dp_journal *j)
 {
-	return j->count == APUS_DP_JOURNAL_NOTES || j->bytes >= APUS_DP_JOURNAL_BYTES ||
-	       (j->subflow_count > APUS_DP_JOURNAL_SUBFLOWS && j->writer_count > 1);
+	return j->count == APUS_DP_JOURNAL_NOTES || j->bytes >= APUS_DP_JOURNAL_BYTES;
 }
 
 /** True if notes that no subflow waits for may stay in the journal. Its closing can then be far off. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* DATA, BURST, HEARTBEAT and GAP of a matched writer: the window puts its samples in order. */
 #include "dataplane/reader/lookup.h"
-#include "dataplane/reader/run.h"
+#include "dataplane/reader/queue/put.h"
 #include "wire/rtps/quirks.h"
 
 /* Apus sends one word of results (RTPS 2.5 §9.6.4.1). */
@@ -492,18 +492,63 @@ static APUS_NOINLINE void take_skip(struct apus_dp_reader_state *s,
 	apus_dp_reader_gap(s, &gap, now);
 }
 
-void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wire_run *records,
-			const struct apus_dp_lookup *lookups, const struct apus_dp_origin *origin,
-			struct apus_mono now)
+/* True if a run is next in order and unmarked, and nothing waits for any of its numbers. */
+static APUS_ALWAYS_INLINE bool is_uneventful(const struct apus_dp_reader_state *s,
+					     const struct apus_wire_run *records)
+{
+	const struct apus_dp_window *w = &s->net.window;
+
+	return records->next == w->next && w->highest < w->next && w->started &&
+	       s->net.reports.reordering.watched.seq < w->next &&
+	       !(records->skips | (uintptr_t)records->head.qos.list | (uintptr_t)w->ahead.first |
+		 (uintptr_t)s->net.assemblies | (uint64_t)s->net.tallies.next.end);
+}
+
+/* Makes events of the first samples of such a run, as far as they need only the filter and decoding. Returns how many. */
+static APUS_ALWAYS_INLINE uint32_t put_run(struct apus_dp_reader_state *s,
+					   const struct apus_wire_run *records,
+					   struct apus_mono received, struct apus_mono now)
+{
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_member *m = r->member;
+	const uint32_t steps = apus_dp_put_steps(s);
+	struct apus_dp_reception reception = {.now = now};
+	uint32_t count = 0;
+
+	if (steps & ~APUS_DP_STEP_FILTER)
+		return 0;
+	apus_dp_reception_begin(r, now);
+	if (APUS_UNLIKELY(records->count > apus_dp_put_room(s, m)))
+		return 0;
+	for (const struct apus_wire_sample *sample = records->samples; count < records->count;
+	     sample++, count++)
+		if ((steps &&
+		     apus_dp_inbox_filter(&r->inbox, APUS_DP_FILTER_UNKNOWN, sample->payload,
+					  sample->payload_bytes) != APUS_DP_FILTER_PASSED) ||
+		    !apus_dp_put(s, m, sample, received.ns ? received : now))
+			break;
+	if (APUS_UNLIKELY(count == 0))
+		return 0;
+	apus_dp_window_done_run(&s->net.window, records->next, records->next + count - 1, 0);
+	apus_dp_reader_note_arrived(s, records->next, count, 0);
+	apus_counter_add(&r->counters.received, count);
+	apus_dp_put_end(s, m, count, &reception);
+	apus_dp_reception_end(r, &reception);
+	return count;
+}
+
+/* Receives the samples of a run from index `k` on. */
+static APUS_NOINLINE void take_records(struct apus_dp_reader_state *state,
+				       const struct apus_wire_run *records, uint32_t k,
+				       const struct apus_dp_lookup *lookups,
+				       const struct apus_dp_origin *origin, struct apus_mono now)
 {
 	const struct apus_wire_data *head = &records->head;
 	struct apus_dp_sample_run run;
 	struct apus_dp_marks marks;
 
-	if (!count_samples(state, head, records->count, records->payload_bytes))
-		return;
 	describe(state, head, origin, &marks, &run);
-	for (uint32_t k = 0; k < records->count;) {
+	while (k < records->count) {
 		run.samples = &records->samples[k];
 		run.lookups = lookups ? &lookups[k] : NULL;
 		if (APUS_UNLIKELY(run.samples->skip))
@@ -512,4 +557,19 @@ void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wi
 		run.count = k + 1 < records->count ? run_length(state, records, k) : 1;
 		k += take_run(state, head, &run, origin, now);
 	}
+}
+
+/* The samples of many topics alternate, so most runs are short, and their fixed cost counts. */
+void apus_dp_reader_run(struct apus_dp_reader_state *state, const struct apus_wire_run *records,
+			const struct apus_dp_lookup *lookups, const struct apus_dp_origin *origin,
+			struct apus_mono now)
+{
+	uint32_t count = 0;
+
+	if (!count_samples(state, &records->head, records->count, records->payload_bytes))
+		return;
+	if (state->reader->member && is_uneventful(state, records))
+		count = put_run(state, records, origin->received, now);
+	if (count < records->count)
+		take_records(state, records, count, lookups, origin, now);
 }

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a take does to an event queue; see queue.h. */
+#include "dataplane/reader/queue/put.h"
 #include "dataplane/reader/shm/record.h"
 #include "dataplane/reader/take/take.h"
+
+#include <sys/param.h>
 
 /* The lines of so many logs are fetched side by side. */
 #define LOGS_AT_ONCE 64
@@ -15,7 +18,83 @@ static bool is_log_of(const struct apus_dp_shm_in *end, const struct apus_event_
 	return m && m->source.queue == q;
 }
 
-/* Receives a run from each of these logs that is the queue's. Returns the time. */
+/* Makes events of a log's next records, as far as they are samples in their cells that need only decoding. With many
+ * topics most logs have a single record, for which a listing and a run would cost more than the sample.
+ * Returns false if another kind of record has stopped it. */
+static APUS_ALWAYS_INLINE bool put_records(struct apus_dp_shm_in *end, uint64_t until,
+					   struct apus_mono now)
+{
+	constexpr uint32_t kinds = ((1u << APUS_DP_SHM_TICKET_SHIFT) - 1) & ~APUS_DP_SHM_PASSED;
+	struct apus_dp_reader_state *s = end->state;
+	struct apus_dp_reader *r = s->reader;
+	struct apus_dp_member *m = r->member;
+	struct apus_shm_log_reader *log = &end->log;
+	const uint32_t steps = apus_dp_put_steps(s);
+	alignas(APUS_LINE_BYTES) uint8_t buffer[16 + 8 * APUS_SHM_CELL_WORDS_MAX];
+	uint8_t *const copy = buffer + 16 - APUS_WIRE_ENCAP_BYTES;
+	struct apus_dp_reception reception = {.now = now};
+	uint32_t count = 0;
+
+	if (steps & ~APUS_DP_STEP_FILTER || s->refused > end->last || apus_dp_reader_shares(r, now))
+		return false;
+	apus_dp_reception_begin(r, now);
+	for (const uint32_t room = MIN(apus_dp_put_room(s, m), (uint32_t)APUS_WIRE_RUN_MAX);
+	     count < room && log->next.position < until; count++) {
+		const apus_shm_word *cell = apus_shm_log_cell(log, 0);
+		struct apus_wire_sample sample;
+		uint32_t flags;
+
+		if (APUS_UNLIKELY(!apus_shm_log_is_next(log, cell)))
+			break;
+		if (log->next.position + APUS_DP_CELLS_AHEAD < until)
+			apus_dp_cell_prefetch(log, APUS_DP_CELLS_AHEAD);
+		flags = apus_dp_record_decode(end, cell, false, &sample);
+		if (APUS_UNLIKELY(flags & kinds || !sample.payload || sample.seq <= end->last ||
+				  sample.payload_bytes < APUS_WIRE_ENCAP_BYTES ||
+				  sample.payload_bytes > end->listed_bytes_max ||
+				  sample.payload_bytes > 8 * APUS_SHM_CELL_WORDS_MAX) ||
+		    (steps &&
+		     apus_dp_record_filter_word(s, flags, sample.seq) != APUS_DP_FILTER_PASSED))
+			break;
+		apus_wire_join(copy, apus_wire_parts_of(sample.payload, sample.payload_bytes));
+		sample.payload = copy;
+		if (APUS_UNLIKELY(!apus_shm_log_is_intact(log) || !apus_dp_put(s, m, &sample, now)))
+			break;
+		end->last = sample.seq;
+		log->next.position++;
+		log->next.ordinal++;
+	}
+	if (count == 0)
+		return false;
+	apus_counter_add(&r->counters.received, count);
+	apus_dp_put_end(s, m, count, &reception);
+	apus_dp_shm_conclude(s, &reception);
+	return log->next.position == until || count == APUS_WIRE_RUN_MAX;
+}
+
+/* True if a further run might overflow into the backlog, which is much slower than leaving it in its log. */
+static APUS_ALWAYS_INLINE bool is_nearly_full(const struct apus_event_queue *q)
+{
+	return (apus_dp_events_room(q) < 2 * APUS_WIRE_RUN_MAX ||
+		apus_dp_events_free_bytes(q) < APUS_DP_HALF_BYTES / 2) &&
+	       !q->backlog;
+}
+
+/* Rotates the worker's list, so that the next take begins with the log that this one has not reached. */
+static APUS_NOINLINE void resume_at(struct apus_dp_worker *worker, struct apus_dp_shm_in *first)
+{
+	struct apus_dp_shm_in **cut = &worker->shm_polled, **tail = &first->next_polled;
+
+	while (*cut != first)
+		cut = &(*cut)->next_polled;
+	*cut = nullptr;
+	while (*tail)
+		tail = &(*tail)->next_polled;
+	*tail = worker->shm_polled;
+	worker->shm_polled = first;
+}
+
+/* Receives a run from each of these logs that is the queue's, until the half is nearly full. Returns the time. */
 static APUS_NOINLINE struct apus_mono read_logs(struct apus_event_queue *q,
 						struct apus_dp_shm_in **ready, uint32_t count)
 {
@@ -31,11 +110,16 @@ static APUS_NOINLINE struct apus_mono read_logs(struct apus_event_queue *q,
 
 		if (end->is_stalled || !is_log_of(end, q))
 			continue;
+		if (APUS_UNLIKELY(is_nearly_full(q))) {
+			resume_at(worker, end);
+			break;
+		}
 		/* The worker's thread is not to be woken for a log that a quick loop of takes reads anyway. */
 		if (worker->spawned && !q->watched.mask &&
 		    now.ns - q->tried_at.ns < APUS_DP_LOOP_NS)
 			end->is_left = true;
-		apus_dp_shm_drain_to(end, until[i], APUS_WIRE_RUN_MAX, UINT32_MAX, now);
+		if (APUS_UNLIKELY(!put_records(end, until[i], now)))
+			apus_dp_shm_drain_to(end, until[i], APUS_WIRE_RUN_MAX, UINT32_MAX, now);
 	}
 	return now;
 }
@@ -48,7 +132,7 @@ static APUS_ALWAYS_INLINE struct apus_mono poll_logs(struct apus_event_queue *q)
 
 	if (APUS_UNLIKELY(apus_dp_shm_has_bits(worker)))
 		apus_dp_shm_list_ready(worker, now = apus_quick_mono(&worker->clock));
-	for (struct apus_dp_shm_in *end = worker->shm_polled; end;) {
+	for (struct apus_dp_shm_in *const first = worker->shm_polled, *end = first; end;) {
 		struct apus_dp_shm_in *ready[LOGS_AT_ONCE];
 		uint32_t count = 0;
 
@@ -57,8 +141,14 @@ static APUS_ALWAYS_INLINE struct apus_mono poll_logs(struct apus_event_queue *q)
 			ready[count] = end;
 			count += apus_shm_log_exceeds(&end->log, 0);
 		}
-		if (count)
-			now = read_logs(q, ready, count);
+		if (count == 0)
+			continue;
+		now = read_logs(q, ready, count);
+		if (APUS_UNLIKELY(end && is_nearly_full(q))) {
+			if (worker->shm_polled == first)
+				resume_at(worker, end);
+			break;
+		}
 	}
 	return now;
 }

@@ -2,6 +2,7 @@
 /* The memory of an event queue, and the readers that join and leave it; see queue.h. */
 #include "dataplane/core/keyplan.h"
 #include "dataplane/reader/internal.h"
+#include "wire/cdr/codec.h"
 
 #include <sys/param.h>
 
@@ -96,6 +97,8 @@ struct apus_dp_member *apus_dp_member_create(struct apus_event_queue *q, struct 
 	m->reader = r;
 	m->type = r->config.type;
 	m->fixed = apus_wire_fixed_of(m->type, APUS_XCDR1);
+	m->codecs[0] = apus_wire_codec(m->type, m->type->ops_xcdr1);
+	m->codecs[1] = apus_wire_codec(m->type, m->type->ops_xcdr2);
 	m->value_bytes = (uint32_t)apus_dp_value_align(m->type->size_bytes);
 	m->copy_bytes_max = MIN(r->config.payload_bytes_max, (uint32_t)APUS_DP_EVENT_COPY_BYTES);
 	m->quota = config->quota;

@@ -6,6 +6,14 @@
 #include "dataplane/reader/run.h"
 #include "wire/cdr/codec.h"
 
+/** The steps (rhc/admit.h) that a match's samples need before they become events. */
+static APUS_ALWAYS_INLINE uint32_t apus_dp_put_steps(const struct apus_dp_reader_state *s)
+{
+	const uint32_t steps = s->reader->inbox.peers.peers[s->slot].steps;
+
+	return s->events.keeps_instances ? UINT32_MAX : steps & ~(uint32_t)APUS_DP_STEP_KEY;
+}
+
 /** How many samples of a match may take the short way now. */
 static APUS_ALWAYS_INLINE uint32_t apus_dp_put_room(const struct apus_dp_reader_state *s,
 						    const struct apus_dp_member *m)
@@ -42,7 +50,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_put(const struct apus_dp_reader_state *s,
 		apus_wire_copy_body(value, payload + APUS_WIRE_ENCAP_BYTES,
 				    bytes - APUS_WIRE_ENCAP_BYTES);
 	} else {
-		const struct apus_codec *codec = apus_wire_codec_for(m->type, payload, bytes);
+		const struct apus_codec *codec = m->codecs[payload[1] >= APUS_WIRE_CDR2_LE];
 		int used = codec ? codec->decode(payload, bytes, value, value + value_bytes,
 						 free_bytes - value_bytes, false)
 				 : APUS_CODEC_DECLINED;

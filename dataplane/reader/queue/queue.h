@@ -71,6 +71,7 @@ struct apus_dp_member {
 	uint32_t quota;
 	uint32_t half_count; /* its changes in the filling half */
 	struct apus_dp_member *next_in_half;
+	const struct apus_codec *codecs[2]; /* of XCDR1 and XCDR2, or NULL */
 	const struct apus_type *type;
 
 	struct apus_dp_reader *reader;

@@ -151,8 +151,7 @@ struct apus_dp_receipt apus_dp_member_receive(struct apus_dp_reader_state *s,
 	if (run->filter_word == APUS_DP_FILTER_PASSED)
 		steps &= ~APUS_DP_STEP_FILTER;
 	may_be_routine = run->has_data && !run->change && !run->marks && !(steps & ~STEPS_SHORT);
-	if (APUS_LIKELY(may_be_routine && !(steps & ~APUS_DP_STEP_KEY) &&
-			!s->events.keeps_instances))
+	if (may_be_routine && !(steps & ~APUS_DP_STEP_KEY) && !s->events.keeps_instances)
 		put_routine(&p, 0, false);
 	if (p.receipt.count < run->count)
 		receive_rest(&p, steps, may_be_routine);
