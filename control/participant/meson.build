@@ -4,12 +4,12 @@ subdir('shm')
 subdir('net')
 subdir('builtin')
 subdir('durability')
-subdir('nictest')
 subdir('status')
 subdir('entity')
 subdir('service')
 control_sources += files(
   'diagnose.c',
+  'nic.c',
   'participant.c',
   'relay_host.c',
 )

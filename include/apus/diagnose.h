@@ -37,56 +37,79 @@ APUS_API int apus_participant_diagnose(struct apus_participant *participant, int
 
 /* ---- internal: for `apus nictest` ---- */
 
-enum apus_nic_result {
-	APUS_NIC_PASSED = 0,
-	APUS_NIC_FAILED = 1,
-	APUS_NIC_UNTESTED = 2, /**< the check could not be made, or only in part */
-	APUS_NIC_WARNING = 3,  /**< no check, but what the DPDK port says of itself */
-	APUS_NIC_DETAIL = 4,   /**< no check, but a counter for a bug report */
+/* Plain datagrams on the configured transport, so that no repair or fallback hides a fault of the network.
+ * One thread at a time may use a NIC and its queues. Of two DPDK ports, the first is used. */
+struct apus_nic;
+struct apus_nic_queue;
+struct apus_stat;
+
+/** Its family is that of the setting transport.ipv6. */
+struct apus_nic_address {
+	uint8_t ip[16]; /**< IPv4 has the last four bytes, and zeros before them */
+	uint16_t port;
 };
 
-/** One result of apus_nic_test(). The library owns it, and may add members at its end. */
-struct apus_nic_check {
-	const char *name; /**< such as "multicast" */
-	int result;       /**< enum apus_nic_result */
-	const char *text;
-	const char *fix; /**< what to try, or NULL */
+/** What apus_nic_open() has found. */
+struct apus_nic_info {
+	bool uses_sockets;     /**< if neither this nor `driver` is set, the I/O daemon is used */
+	const char *driver;    /**< the DPDK plug-in's name, or NULL */
+	const char *interface; /**< valid until apus_nic_close() */
+	struct apus_nic_address address;
+	bool is_loopback;
+	uint32_t mtu_bytes;
+	uint32_t
+		queue_count; /**< as asked for, or more, so that all queue pairs of a port get used */
 };
 
-#define APUS_NIC_GROUPS_MAX 2048
-/** The test uses so many UDP ports. */
-#define APUS_NIC_PORT_COUNT 1100
+/** Who has taken a datagram's reception time. */
+enum apus_nic_clock { APUS_NIC_CLOCK_THREAD, APUS_NIC_CLOCK_KERNEL, APUS_NIC_CLOCK_NIC };
 
-/** The callbacks run on the calling thread. Only `visit` is required. */
-struct apus_nic_test_options {
-	size_t size;           /**< sizeof(struct apus_nic_test_options) */
-	const char *peer;      /**< numeric address of the other host's interface or port */
-	const char *interface; /**< the kernel's name of the NIC, for remedies; or NULL */
-	uint32_t port;         /**< first UDP port, from 1024; the same on both hosts */
-	uint32_t group_count;  /**< 0 leaves multicast untested */
-	int64_t timeout_ns; /**< for the peer to start, and for a link to go or return; up to a day */
-	/** Texts are valid during the call. */
-	void (*visit)(const struct apus_nic_check *check, void *user);
-	/** Starts a link flap, or asks the user for one. The library itself never changes a link. */
-	void (*flap)(void *user);
-	/** Runs on both hosts after the checks, unless the peer is lost. `is_first` is true on one of
-	 *  them. The DPDK port is still open, and a participant with the same settings shares it. */
-	void (*measure)(bool is_first, void *user);
-	/** Is asked often; true ends the test. */
-	bool (*is_stopped)(void *user);
-	void *user;
+/** A received datagram, valid during the callback. */
+struct apus_nic_datagram {
+	const uint8_t *bytes;
+	uint32_t length;
+	struct apus_nic_address from;
+	enum apus_nic_clock clock;
 };
 
 /**
- * Tests the configured transport against a host that makes the same call; `apus nictest` is built on
- * it. The test uses plain datagrams, so that no repair or fallback hides a fault. It answers only the
- * peer. Of two DPDK ports, it uses the first.
- *
- * Any thread. Blocks; allocates. Returns the number of failed checks, APUS_EINVAL or APUS_ENOMEM. A
- * transport that does not open is a failed check.
+ * Opens the DPDK port, or finds the interface whose address is nearest to `peer`. A participant with the same
+ * settings shares the port. `config` must outlive the NIC.
+ * Returns 0, or an error of apus_participant_create() with its reason in `why`.
  */
-APUS_API int apus_nic_test(const struct apus_config *config,
-			   const struct apus_nic_test_options *options);
+APUS_API int apus_nic_open(const struct apus_config *config, const struct apus_nic_address *peer,
+			   uint32_t queue_count, struct apus_nic_info *info_out,
+			   struct apus_nic **nic_out, char *why, size_t why_bytes);
+/** All its queues must be closed. NULL is allowed. */
+APUS_API void apus_nic_close(struct apus_nic *nic);
+/** Whether the link is up now. */
+APUS_API bool apus_nic_has_carrier(struct apus_nic *nic);
+/** Visits the counters of a DPDK port, and those of its device if `with_device`. */
+APUS_API void apus_nic_visit_stats(struct apus_nic *nic, bool with_device,
+				   void (*visit)(const struct apus_stat *, void *), void *user);
+/** Counts the frames that a receive queue of a DPDK port has delivered. False: there is no such queue. */
+APUS_API bool apus_nic_received_frames(struct apus_nic *nic, uint32_t idx, uint64_t *count_out);
+/** Writes the present warning of a DPDK port. False: there is none. */
+APUS_API bool apus_nic_warning(struct apus_nic *nic, char *text_out, size_t text_bytes);
+
+/** Opens a queue at a UDP port, on a queue pair of a DPDK port. With sockets, a successful call takes over `fd`,
+ *  which is bound to that port, unless it is -1. Returns as apus_nic_open(), or APUS_EADDRINUSE. */
+APUS_API int apus_nic_queue_open(struct apus_nic *nic, uint16_t port, uint32_t pair_idx, int fd,
+				 struct apus_nic_queue **queue_out, char *why, size_t why_bytes);
+/** NULL is allowed. */
+APUS_API void apus_nic_queue_close(struct apus_nic_queue *queue);
+/** Returns 0, or the error of the transport. */
+APUS_API int apus_nic_join(const struct apus_nic *nic, struct apus_nic_queue *queue,
+			   const struct apus_nic_address *group);
+/** Sends a datagram, or drops it if the transport has no room. */
+APUS_API void apus_nic_send(const struct apus_nic *nic, struct apus_nic_queue *queue,
+			    const struct apus_nic_address *to, const void *bytes, size_t length,
+			    bool dont_fragment);
+/** Visits a burst of the datagrams that have arrived, and returns their number. `visit` may send. */
+APUS_API int apus_nic_receive(struct apus_nic_queue *queue,
+			      void (*visit)(struct apus_nic_queue *,
+					    const struct apus_nic_datagram *, void *),
+			      void *user);
 
 #ifdef __cplusplus
 }

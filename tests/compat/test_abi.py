@@ -36,13 +36,16 @@ def source_assertions():
     macros = run("gcc", "-dM", "-E", "-I", RELEASE / "include", "-xc", "-",
                  input=interface.include_all(RELEASE / "include"))
     for name, value in re.findall(r"^#define (APUS_(?!API|VERSION_)\w+) (?!static )(.+)$", macros, re.M):
+        if name in REMOVED:
+            continue
         # A mask of all statuses may gain a new status.
         holds = f"({name} & {value}) == {value}" if name.endswith("_MASK") else f"{name} == {value}"
         yield f'_Static_assert({holds}, "{name}");'
     abi = ElementTree.parse(RELEASE / "abi.xml")
     for enumerator in abi.iter("enumerator"):
-        yield f'_Static_assert({enumerator.get("name")} == {enumerator.get("value")}, "value");'
-    for struct in abi.iter("class-decl"):
+        if enumerator.get("name") not in REMOVED:
+            yield f'_Static_assert({enumerator.get("name")} == {enumerator.get("value")}, "value");'
+    for struct in (struct for struct in abi.iter("class-decl") if struct.get("name") not in REMOVED):
         for member in struct.iterfind("data-member/var-decl"):
             if struct.get("name").startswith("apus_") and not re.match("reserved|$", member.get("name")):
                 yield f'_Static_assert(offsetof(struct {struct.get("name")}, {member.get("name")}) >= 0, "name");'
@@ -52,7 +55,8 @@ def differences(symbols, include, folder):
     stub = interface.build(include, symbols, folder)
     # A symbol that has a newer default version keeps its old code, whose types have left the headers.
     hidden = [*REMOVED, *(symbol.name for symbol in symbols if not symbol.is_default)]
-    (folder / "superseded").write_text("".join(f"[suppress_function]\n  symbol_name = {name}\n" for name in hidden))
+    (folder / "superseded").write_text("".join(f"[suppress_function]\n  symbol_name = {name}\n" for name in hidden) +
+                                       "".join(f"[suppress_variable]\n  name = type_{name}\n" for name in REMOVED))
     checks = [
         subprocess.run(["abidiff", "--no-default-suppression", "--no-architecture", "--no-added-syms",
                         "--suppressions", folder / "superseded", "--suppressions",

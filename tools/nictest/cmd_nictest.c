@@ -25,13 +25,13 @@ static const struct option options[] = {
 	       OPTION_TEXT, flap, 0, 0),
 	OPTION("groups", "N",
 	       "multicast groups to join; 0 for a network without multicast (default: 300)",
-	       OPTION_NUMBER, groups, 0, APUS_NIC_GROUPS_MAX),
+	       OPTION_NUMBER, groups, 0, NIC_GROUPS_MAX),
 	OPTION("duration", "S", "of each measurement; 0 for none (default: 1)", OPTION_SECONDS,
 	       duration_ns, 0, 0),
 	OPTION("timeout", "S", "longest wait for the other host or a link (default: 30)",
 	       OPTION_SECONDS, timeout_ns, 0, 0),
 	OPTION("port", "N", "first of 1100 UDP ports for each transport (default: 5100)",
-	       OPTION_NUMBER, port, 1024, UINT16_MAX - 2 * APUS_NIC_PORT_COUNT),
+	       OPTION_NUMBER, port, 1024, UINT16_MAX - 2 * NIC_PORT_COUNT),
 	OPTION("report", "FILE", "where to write the report (default: apus-nictest-TIME-PID.txt)",
 	       OPTION_TEXT, report, 0, 0),
 	OPTION("json", NULL, "one JSON object a line", OPTION_FLAG, json, 0, 0),
@@ -121,13 +121,12 @@ static bool is_stopped(void *user)
 static int run_pass(struct nictest *n, struct pass *pass, uint32_t idx)
 {
 	const struct nictest_values *v = &n->values;
-	const struct apus_nic_test_options o = {
-		.size = sizeof(o),
+	const struct nic_test_options o = {
 		.peer = pass->peer,
 		.interface = *pass->interface ? pass->interface : NULL,
-		.port = (uint32_t)v->port + idx * APUS_NIC_PORT_COUNT,
+		.port = (uint32_t)v->port + idx * NIC_PORT_COUNT,
 		.group_count = (uint32_t)v->groups,
-		.timeout_ns = v->timeout_ns * (n->counts[APUS_NIC_FAILED] ? 2 : 1),
+		.timeout_ns = v->timeout_ns * (n->counts[NIC_FAILED] ? 2 : 1),
 		.visit = report_check,
 		.flap = v->flap ? flap : NULL,
 		.measure = v->duration_ns ? nictest_measure : NULL,
@@ -139,11 +138,11 @@ static int run_pass(struct nictest *n, struct pass *pass, uint32_t idx)
 	n->pass = pass;
 	report_pass(n);
 	note("waiting for `apus nictest` on %s", pass->peer);
-	rc = apus_nic_test(pass->config, &o);
+	rc = nic_test_run(pass->config, &o);
 	if (takes_down(n))
 		wait(NULL);
 	if (rc < 0)
-		return complain("%s", apus_last_error(rc));
+		return EXIT_USAGE;
 	if (!pass->has_measured)
 		nictest_skip_measuring(n, n->session.stopped ? "interrupted"
 					  : v->duration_ns   ? "needs the peer"
@@ -160,16 +159,15 @@ static int run_passes(struct nictest *n, const struct apus_config *given, struct
 		return rc;
 	if (apus_config_get(given, "dpdk.second.port", second, sizeof(second)) == 0 && *second)
 		report_check(
-			&(struct apus_nic_check){
-				"second", APUS_NIC_UNTESTED, second,
-				"run the test again with that device as dpdk.port"},
+			&(struct nic_check){"second", NIC_UNTESTED, second,
+					    "run the test again with that device as dpdk.port"},
 			n);
 	if (n->values.sockets)
 		return run_pass(n, &passes[1], 1);
 	if (strcmp(passes[0].transport, "dpdk") == 0)
 		report_check(
-			&(struct apus_nic_check){
-				"sockets", APUS_NIC_UNTESTED, "only the port was tested",
+			&(struct nic_check){
+				"sockets", NIC_UNTESTED, "only the port was tested",
 				*passes[0].interface ? "add --sockets on both hosts"
 						     : "bind the NIC to its kernel driver, and run the test without the dpdk settings"},
 			n);
@@ -191,8 +189,8 @@ static int test(struct nictest *n, const struct apus_config *given, const char *
 		rc = report_close(n);
 	apus_config_destroy(passes[0].config);
 	apus_config_destroy(passes[1].config);
-	return rc == EXIT_DONE && (n->counts[APUS_NIC_FAILED] || n->session.stopped) ? EXIT_PROBLEMS
-										     : rc;
+	return rc == EXIT_DONE && (n->counts[NIC_FAILED] || n->session.stopped) ? EXIT_PROBLEMS
+										: rc;
 }
 
 static int run(const struct command *command, int argc, char **argv)

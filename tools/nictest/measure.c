@@ -25,7 +25,7 @@ static const struct measurement {
 static void skip_from(struct nictest *n, const struct measurement *m, const char *why)
 {
 	for (; m < MEASUREMENTS_END; m++)
-		report_check(&(struct apus_nic_check){m->name, APUS_NIC_UNTESTED, why}, n);
+		report_check(&(struct nic_check){m->name, NIC_UNTESTED, why}, n);
 }
 
 void nictest_skip_measuring(struct nictest *n, const char *why)
@@ -91,23 +91,21 @@ static void measure_all(struct nictest *n, bool is_first)
 {
 	for (const struct measurement *m = measurements; m < MEASUREMENTS_END; m++) {
 		char text[256] = "";
-		struct apus_nic_check check = {
-			m->name, APUS_NIC_FAILED,
-			"the participants did not match, or lost each other",
+		struct nic_check check = {
+			m->name, NIC_FAILED, "the participants did not match, or lost each other",
 			"fix the checks above, open the UDP ports of the DDS domain, and give both hosts the same --domain and --duration"};
 
 		if (take_turn(n, m, 0, is_first, text, sizeof(text)) &&
 		    take_turn(n, m, 1, !is_first, text, sizeof(text)))
-			check = *text ? (struct apus_nic_check){m->name, APUS_NIC_PASSED, text}
-				      : (struct apus_nic_check){m->name, APUS_NIC_UNTESTED,
-								"too few samples",
-								"raise --duration"};
+			check = *text ? (struct nic_check){m->name, NIC_PASSED, text}
+				      : (struct nic_check){m->name, NIC_UNTESTED, "too few samples",
+							   "raise --duration"};
 		if (n->session.stopped) {
 			skip_from(n, m, "interrupted");
 			return;
 		}
 		report_check(&check, n);
-		if (check.result == APUS_NIC_FAILED) {
+		if (check.result == NIC_FAILED) {
 			skip_from(n, m + 1, "needs the peer");
 			return;
 		}
@@ -123,7 +121,7 @@ void nictest_measure(bool is_first, void *nictest)
 	apus_config_set(n->pass->config, "rx.timestamps", "off", NULL, 0);
 	if (apus_participant_create(n->pass->config, &n->session.participant, why, sizeof(why)) !=
 	    0) {
-		report_check(&(struct apus_nic_check){measurements->name, APUS_NIC_FAILED, why}, n);
+		report_check(&(struct nic_check){measurements->name, NIC_FAILED, why}, n);
 		skip_from(n, measurements + 1, "needs a participant");
 		return;
 	}

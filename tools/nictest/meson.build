@@ -1,2 +1,3 @@
 # SPDX-License-Identifier: Apache-2.0
-command_sources += files('cmd_nictest.c', 'interface.c', 'measure.c', 'report.c')
+command_sources += files('checks.c', 'cmd_nictest.c', 'exchange.c', 'interface.c', 'link.c', 'measure.c',
+  'queues.c', 'report.c', 'sequence.c')

@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * `apus nictest`: tests a NIC between two hosts. The library makes the checks (apus_nic_test()), the
+ * `apus nictest`: tests a NIC between two hosts. checks.h has the checks, the
  * roles of `apus perf` measure, and the findings of `apus doctor` go into the report.
  */
 #ifndef APUS_TOOLS_NICTEST_H
 #define APUS_TOOLS_NICTEST_H
 
-#include <apus/diagnose.h>
-
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdio.h>
 
-#include "toolkit/common/session.h"
+#include "tools/nictest/checks.h"
 
 struct nictest_values {
 	struct session_options session;
@@ -34,7 +32,7 @@ struct nictest {
 	struct session session;
 	struct pass *pass;
 	FILE *report;
-	unsigned counts[APUS_NIC_DETAIL + 1];
+	unsigned counts[NIC_DETAIL + 1];
 };
 
 /* interface.c */
@@ -47,7 +45,7 @@ const char *interface_flap_obstacle(const char *interface);
 /** Takes it down for two seconds, from a child process that outlives this one if need be. */
 void interface_flap(const char *interface);
 
-/* measure.c: the callback `measure` of apus_nic_test(). */
+/* measure.c: the callback `measure` of nic_test_run(). */
 void nictest_measure(bool is_first, void *nictest);
 /** Reports all measurements as untested. */
 void nictest_skip_measuring(struct nictest *n, const char *why);
@@ -55,7 +53,7 @@ void nictest_skip_measuring(struct nictest *n, const char *why);
 /* report.c: the terminal and the file. Open and close return exit codes. */
 int report_open(struct nictest *n);
 void report_pass(struct nictest *n);
-void report_check(const struct apus_nic_check *check, void *nictest);
+void report_check(const struct nic_check *check, void *nictest);
 void report_participant(struct nictest *n);
 int report_close(struct nictest *n);
 

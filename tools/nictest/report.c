@@ -17,9 +17,9 @@ static const struct {
 	const char *word;
 	enum ink ink;
 } results[] = {
-	[APUS_NIC_PASSED] = {"passed", INK_GOOD},    [APUS_NIC_FAILED] = {"failed", INK_BAD},
-	[APUS_NIC_UNTESTED] = {"untested", INK_DIM}, [APUS_NIC_WARNING] = {"warning", INK_BAD},
-	[APUS_NIC_DETAIL] = {"", INK_NONE},
+	[NIC_PASSED] = {"passed", INK_GOOD},    [NIC_FAILED] = {"failed", INK_BAD},
+	[NIC_UNTESTED] = {"untested", INK_DIM}, [NIC_WARNING] = {"warning", INK_BAD},
+	[NIC_DETAIL] = {"", INK_NONE},
 };
 
 int report_open(struct nictest *n)
@@ -69,22 +69,22 @@ void report_pass(struct nictest *n)
 			fprintf(n->report, "  %s = %s\n", s->name, value);
 }
 
-static void print_check(FILE *to, const struct apus_nic_check *c)
+static void print_check(FILE *to, const struct nic_check *c)
 {
 	fprintf(to, "%s%-8s%s  %-9s  %s\n", ink(to, results[c->result].ink),
 		results[c->result].word, ink(to, INK_NONE), c->name, c->text);
 	if (c->fix)
-		fprintf(to, "%21s%s: %s\n", "", c->result == APUS_NIC_UNTESTED ? "to test" : "fix",
+		fprintf(to, "%21s%s: %s\n", "", c->result == NIC_UNTESTED ? "to test" : "fix",
 			c->fix);
 }
 
-void report_check(const struct apus_nic_check *check, void *nictest)
+void report_check(const struct nic_check *check, void *nictest)
 {
 	struct nictest *n = nictest;
 
 	n->counts[check->result]++;
 	print_check(n->report, check);
-	if (check->result == APUS_NIC_DETAIL)
+	if (check->result == NIC_DETAIL)
 		return;
 	if (n->values.json) {
 		emit_begin(stdout);
@@ -108,11 +108,11 @@ static void write_finding(const struct apus_finding *f, void *nictest)
 
 	snprintf(text, sizeof(text), "%s: %s", f->subject, f->text);
 	if (strcmp(f->area, "socket") == 0 || strcmp(f->area, "interface") == 0)
-		report_check(&(struct apus_nic_check){f->area,
-						      f->fix && *f->area == 's' ? APUS_NIC_WARNING
-										: APUS_NIC_DETAIL,
-						      text, f->fix},
-			     nictest);
+		report_check(
+			&(struct nic_check){f->area,
+					    f->fix && *f->area == 's' ? NIC_WARNING : NIC_DETAIL,
+					    text, f->fix},
+			nictest);
 }
 
 static void write_counter(const struct apus_stat *stat, void *nictest)
@@ -121,7 +121,7 @@ static void write_counter(const struct apus_stat *stat, void *nictest)
 
 	snprintf(text, sizeof(text), "%s %" PRIu64, stat->name, stat->value);
 	if (stat->value && strncmp(stat->name, "queue.", 6) == 0)
-		report_check(&(struct apus_nic_check){"counter", APUS_NIC_DETAIL, text}, nictest);
+		report_check(&(struct nic_check){"counter", NIC_DETAIL, text}, nictest);
 }
 
 void report_participant(struct nictest *n)
@@ -132,8 +132,8 @@ void report_participant(struct nictest *n)
 
 int report_close(struct nictest *n)
 {
-	const unsigned passed = n->counts[APUS_NIC_PASSED], failed = n->counts[APUS_NIC_FAILED],
-		       untested = n->counts[APUS_NIC_UNTESTED];
+	const unsigned passed = n->counts[NIC_PASSED], failed = n->counts[NIC_FAILED],
+		       untested = n->counts[NIC_UNTESTED];
 	bool is_lost;
 
 	fprintf(n->report, "\n%u passed, %u failed, %u untested\n", passed, failed, untested);
