@@ -10,7 +10,7 @@ import struct
 import subprocess
 import time
 
-from bags import put
+from bags import put, sized
 from rig import HERE, RELIABLE, Skip, equal, main, shape, wait_for
 from test_recording import blob
 
@@ -94,6 +94,7 @@ def test_a_size_bound_deletes_only_its_oldest_parts(rig):
         assert 80_000 < size <= 128 * 1024, size
         kept = [line["data"]["kid"] for line in rig.samples("box.mcap")]
         equal(kept, list(range(kept[0], first + 100)))
+    assert "box_0001.mcap is not an MCAP file" in rig.run("info", "box.mcap").err
     equal({name: (rig.dir / name).read_bytes() for name in others}, others)
 
 
@@ -166,6 +167,22 @@ def test_a_power_cut(rig):
         info = rig.run("info", part, "--json").lines()[0]
         equal((info["problems"], info["files"][0]["indexed"], bool(readable)), (0, True, True))
         equal(xs(rig, "box.mcap"), readable)
+
+
+def test_a_clock_that_is_behind_keeps_the_order(rig):
+    """The first run had a clock that was a day ahead."""
+    ns = time.time_ns() + 86400 * 10**9
+    message = put(5, "HIQQ", 1, 1, ns, ns, rest=b"early")
+    (rig.dir / "box_0000.mcap").write_bytes(
+        MAGIC + put(1, "", rest=sized("", "apus 0.9.0 (part 0)")) + put(4, "HH", 1, 0, rest=sized("Early", "cdr", "")) +
+        put(6, "3Q2IQ", ns, ns, len(message), 0, 0, len(message), rest=message))
+    for x in (1, 2):
+        recorder = record(rig, "--max-age", "1h", "--count", 1)
+        rig.publish("Square", [shape("RED", x)])
+        assert "behind the end" in recorder.wait().err and "stepped" not in recorder.err, recorder.err
+    lines = rig.samples("box.mcap")
+    equal([line.get("data") for line in lines], [None, shape("RED", 1), shape("RED", 2)])
+    assert lines[-1]["reception_time"] < ns + 3600 * 10**9, lines
 
 
 def test_each_part_has_the_last_values(rig):

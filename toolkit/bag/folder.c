@@ -197,10 +197,14 @@ static int add_parts(struct folder *f, const char *name, bool has_plain)
 	int rc = parts_list(name, &numbers, &count) == -ENOMEM ? complain_failed("no memory")
 							       : EXIT_DONE;
 
-	for (size_t i = 0; i < count && rc == EXIT_DONE; i++)
-		if (parts_path(name, numbers[i], path) && parts_probe(path, numbers[i], &facts) &&
-		    (has_plain ? facts.is_numbered : facts.is_recording))
+	for (size_t i = 0; i < count && rc == EXIT_DONE; i++) {
+		if (!parts_path(name, numbers[i], path) || !parts_probe(path, numbers[i], &facts))
+			continue;
+		if (has_plain ? facts.is_numbered : facts.is_recording)
 			rc = add_file(f, path);
+		else if (!has_plain && !facts.is_empty)
+			complain("warning: %s is not an MCAP file; it is skipped", shown(path));
+	}
 	free(numbers);
 	f->is_series = f->file_count > (size_t)has_plain;
 	return rc;

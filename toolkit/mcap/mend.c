@@ -18,6 +18,22 @@ struct mending {
 	bool was_damaged;
 };
 
+uint64_t mcap_last_time(int fd)
+{
+	uint8_t head[MCAP_PREFIX_BYTES + 16]; /* of a chunk: with its two times */
+	uint64_t offset = MCAP_MAGIC_BYTES, last_ns = 0;
+
+	while (pread(fd, head, sizeof(head), (off_t)offset) == (ssize_t)sizeof(head) &&
+	       head[0] != 0 && head[0] != MCAP_DATA_END && mcap_load(head + 1, 8) <= UINT32_MAX) {
+		const uint64_t end_ns = mcap_load(head + MCAP_PREFIX_BYTES + 8, 8);
+
+		if (head[0] == MCAP_CHUNK && end_ns > last_ns)
+			last_ns = end_ns;
+		offset += MCAP_PREFIX_BYTES + mcap_load(head + 1, 8);
+	}
+	return last_ns;
+}
+
 /* Turns the next bytes into a private record. */
 static int cover(struct mending *m, uint64_t bytes)
 {

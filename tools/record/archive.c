@@ -582,7 +582,6 @@ int archive_open(const struct archive_options *o, int64_t now_ns, struct archive
 	if (!a)
 		return complain_failed("no memory");
 	a->options = o;
-	a->last_ns = now_ns;
 	a->channels = (struct channels){.ros = o->ros, .msg_directories = &o->msg_directories};
 	a->mcap = (struct mcap_writer_options){o->ros ? "ros2" : "",
 					       a->library,
@@ -592,6 +591,7 @@ int archive_open(const struct archive_options *o, int64_t now_ns, struct archive
 					       o->series.is_bounded ? make_room : nullptr,
 					       &a->series};
 	rc = series_open(&a->series, &o->series, now_ns);
+	a->last_ns = now_ns + a->series.lead_ns;
 	if (rc == EXIT_DONE && !open_part(a))
 		rc = EXIT_FAILED;
 	if (rc == EXIT_DONE && o->series.keeps_incidents)
@@ -601,6 +601,11 @@ int archive_open(const struct archive_options *o, int64_t now_ns, struct archive
 	else
 		archive_destroy(a);
 	return rc;
+}
+
+int64_t archive_lead_ns(const struct archive *a)
+{
+	return a->series.lead_ns;
 }
 
 void archive_mend(struct archive *a)

@@ -41,6 +41,8 @@ struct archive_totals {
 /** Creates the first file. The options are borrowed. Returns an exit code. */
 int archive_open(const struct archive_options *options, int64_t now_ns,
 		 struct archive **archive_out);
+/** As `lead_ns` of struct series. */
+int64_t archive_lead_ns(const struct archive *archive);
 /** As series_mend(). */
 void archive_mend(struct archive *archive);
 /** Adds a change of a source whose type is settled, or the source's end. */

@@ -178,8 +178,8 @@ static bool triggers(struct recorder *r, struct source *source, const struct apu
 		source->role = is_trigger(r, source->publication.topic) ? 1 : -1;
 	return source->role > 0 && s->kind == APUS_ALIVE &&
 	       (source->publication.qos.durability == APUS_VOLATILE ||
-		s->source_time_ns >= r->clock.start_ns || s->source_time_ns < 0 ||
-		steady_now(&r->clock) - r->clock.start_ns > HISTORY_NS);
+		s->source_time_ns >= r->clock.start_ns - r->clock.lead_ns ||
+		s->source_time_ns < 0 || steady_now(&r->clock) - r->clock.start_ns > HISTORY_NS);
 }
 
 static void on_sample(void *user, struct source *source, const struct apus_raw_sample *sample)
@@ -403,10 +403,10 @@ static int print_summary(struct recorder *r)
 	record_summary_print(&r->summary, r->tap, &r->topics, archive_totals(r->archive));
 	topics_check(&r->topics, "warning: ", "no writer of such a topic was seen");
 	topics_check(&r->triggers, "warning: --trigger ", "no writer of such a topic was seen");
-	if (r->clock.stepped_ns)
+	if (r->clock.stepped_ns + r->clock.lead_ns != 0)
 		complain(
 			"warning: the wall clock was stepped by %+.3f s; log times follow the clock as it was at the start",
-			(double)r->clock.stepped_ns / NS_PER_SEC);
+			(double)(r->clock.stepped_ns + r->clock.lead_ns) / NS_PER_SEC);
 	rc = tap_report_losses(r->tap);
 	if (r->no_memory)
 		return complain_failed("%" PRIu64
@@ -480,6 +480,7 @@ static int record(struct recorder *r)
 	bool reached, written;
 	int rc;
 
+	steady_lead(&r->clock, archive_lead_ns(r->archive));
 	r->handler = (struct tap_handler){is_wanted,
 					  on_end,
 					  on_sample,

@@ -326,6 +326,44 @@ static bool take_over(struct series *s, uint32_t number, const struct part_facts
 	return is_torn;
 }
 
+/* The last log time of a file that a recorder has written; 0 if there is none, or if damage has made it absurd. */
+static int64_t last_time_of(const struct series *s, uint32_t number)
+{
+	struct part_facts facts;
+	char path[PATH_MAX];
+	uint64_t last_ns;
+	int fd;
+
+	if (!parts_path(s->options->path, number, path) || !parts_probe(path, number, &facts) ||
+	    !(number == PART_PLAIN ? facts.is_of_apus : facts.is_numbered) ||
+	    (fd = open(path, O_RDONLY | O_CLOEXEC)) < 0)
+		return 0;
+	last_ns = mcap_last_time(fd);
+	close(fd);
+	return last_ns < INT64_MAX / 2 ? (int64_t)last_ns : 0;
+}
+
+/* A host without a battery boots with an old time. Readers sort by log time, and would mix the runs. */
+static void follow_earlier(struct series *s, const uint32_t *numbers, size_t count, int64_t now_ns)
+{
+	int64_t last_ns = 0;
+
+	while (count > 0 && last_ns == 0)
+		last_ns = last_time_of(s, numbers[--count]);
+	if (last_ns == 0)
+		last_ns = last_time_of(s, PART_PLAIN);
+	if (last_ns < now_ns)
+		return;
+	s->lead_ns = last_ns + 1 - now_ns;
+	for (size_t i = 0; i < s->part_count; i++)
+		s->parts[i].closed_ns += s->lead_ns;
+	if (s->lead_ns > NS_PER_SEC)
+		complain(
+			"warning: the wall clock is %.0f s behind the end of %s; log times go on from "
+			"that end",
+			(double)s->lead_ns / NS_PER_SEC, shown(s->options->path));
+}
+
 /* A recording that is not split continues only where a crash has cut it short. */
 static int continue_earlier(struct series *s, const uint32_t *numbers, size_t count, int64_t now_ns)
 {
@@ -356,6 +394,7 @@ static int continue_earlier(struct series *s, const uint32_t *numbers, size_t co
 		complain("warning: %zu files are only named like parts, or are parts of Apus 0.8; "
 			 "the bounds neither count nor delete them",
 			 other_count);
+	follow_earlier(s, numbers, count, now_ns);
 	s->next_number = count ? numbers[count - 1] + 1 : has_plain;
 	return EXIT_DONE;
 }

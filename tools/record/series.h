@@ -39,6 +39,7 @@ struct series {
 	uint64_t closed_bytes; /**< of all closed parts on the disk */
 	uint64_t begun_count, deleted_count;
 	int64_t deleted_ns; /**< the end of the last part that was deleted */
+	int64_t lead_ns; /**< of log times on the wall clock, so that they follow those of earlier runs */
 	/* Private. */
 	const struct series_options *options;
 	int lock_fd;
@@ -58,7 +59,7 @@ static inline bool series_is_split(const struct series_options *o)
 	return o->split_bytes || o->split_ns || o->is_bounded || o->keeps_incidents;
 }
 
-/** Claims the name, and finds the parts of earlier runs. The options are borrowed. Returns an exit code;
+/** Claims the name, and finds the parts of earlier runs. `now_ns` is on the wall clock. The options are borrowed. Returns an exit code;
  *  series_close() is due in any case. */
 int series_open(struct series *series, const struct series_options *options, int64_t now_ns);
 void series_close(struct series *series);

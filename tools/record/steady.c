@@ -29,6 +29,14 @@ void steady_init(struct steady_clock *c)
 	*c = (struct steady_clock){now_ns + offset_ns, offset_ns};
 }
 
+void steady_lead(struct steady_clock *c, int64_t lead_ns)
+{
+	c->start_ns += lead_ns;
+	c->start_offset_ns += lead_ns;
+	c->stepped_ns = -lead_ns;
+	c->lead_ns = lead_ns;
+}
+
 int64_t steady_now(const struct steady_clock *c)
 {
 	return session_now_ns() + c->start_offset_ns;
