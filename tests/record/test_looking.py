@@ -94,19 +94,24 @@ def test_pub_takes_the_type_of_a_reader(rig):
     sub = rig.subscribe("Orders", 99, *ORDER)
     early.wait()
     rig.publish("Orders", [{"id": 2, "note": "stdin"}])
+    (rig.dir / "line").write_text('{"id":3}')
+    with open(rig.dir / "line") as line:
+        rig.run("pub", "Orders", "--wait-matched", 1, stdin=line)
     rig.run("pub", "Orders", '{"side":"SELL"}', "--increment", "id", "--count", 2, "--wait-matched", 1)
     typo = rig.run("pub", "Orders", '{"id":4,"nite":"x"}', "--wait-matched", 1, code=2)
     assert "nite: no such member" in typo.err and "desk::Order" in typo.err, typo.err
-    wait_for(lambda: len(values(sub)) >= 4, "samples")
+    wait_for(lambda: len(values(sub)) >= 5, "samples")
     equal(values(sub), [{**DEFAULT_ORDER, **given} for given in (
-        {"id": 1}, {"id": 2, "note": "stdin"}, {"side": "SELL"}, {"id": 1, "side": "SELL"})])
+        {"id": 1}, {"id": 2, "note": "stdin"}, {"id": 3}, {"side": "SELL"}, {"id": 1, "side": "SELL"})])
 
 
 def test_pub_fills_a_shape_for_a_reader_without_a_type(rig):
     sub = rig.subscribe("Square", 1)
     rig.run("pub", "Square", '{"color":"RED"}', "--wait-matched", 1)
     equal(values(sub.wait()), [{"color": "RED", "x": 0, "y": 0, "shapesize": 0}])
-    assert "colour: no such member" in rig.run("pub", "Square", '{"colour":"RED"}', code=2).err
+    look(rig, "Square")
+    for words in ((), ("--wait-matched", 1, "--timeout", 999)):
+        assert "colour: no such member" in rig.run("pub", "Square", '{"colour":"RED"}', *words, code=2).err
 
 
 def test_ls_writes_an_idl_file(rig):

@@ -47,7 +47,7 @@ def recorded(rig, count):
 def split(rig, recorder):
     count = len(parts(rig))
     recorder.child.send_signal(signal.SIGHUP)
-    wait_for(lambda: len(parts(rig)) > count, "new part")
+    wait_for(lambda: len(parts(rig)) > count and parts(rig)[-1].stat().st_size, "new part")
 
 
 def writer(rig, topic, qos=RELIABLE):
@@ -191,9 +191,9 @@ def test_each_part_has_the_last_values(rig):
     latched.feed(shape("RED", 1), shape("BLUE", 2))
     rig.publish("Left", [shape("RED", 3), shape("GONE", 4)], "--dispose", '{"color":"GONE"}',
                 qos=LATCHED + ",autodispose=off")
-    rig.publish("Brief", [shape("RED", 5)], qos=LATCHED + ",lifespan=1s,autodispose=off")
+    rig.publish("Brief", [shape("RED", 5)], qos=LATCHED + ",lifespan=2s,autodispose=off")
     recorded(rig, 6)
-    time.sleep(1)  # for the lifespan
+    time.sleep(2)  # for the lifespan
     split(rig, recorder)
     latched.feed(shape("RED", 6))
     recorded(rig, 7)

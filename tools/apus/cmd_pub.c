@@ -10,6 +10,7 @@
  * for a reader, because recorders and `apus sub` wait for a writer. So it starts with ShapeType unless
  * its first sample rules that out, and changes the type while it has no match and has written nothing.
  */
+#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,6 +44,9 @@
 
 /* How long discovery may take to find a reader's type. */
 #define OFFER_NS NS_PER_SEC
+
+/* How long a pipe may take to bring its first line, before the writer is created without it. */
+#define FIRST_LINE_MS 20
 
 /** A publisher further behind its rate than this does not catch up: it was stopped, not slow. */
 #define LAG_NS_MAX NS_PER_SEC
@@ -113,6 +117,8 @@ struct publisher {
 	struct apus_writer *writer;
 	void *sample;
 	struct buffer arena;
+	struct lines lines;
+	char *first_line; /* of stdin, if it has been read ahead */
 
 	int64_t written;
 	bool is_stored;
@@ -328,7 +334,7 @@ static int await_offer(struct publisher *p, const char *text)
 {
 	const bool has_no_choice = fit_of(p, p->type, text) == FIT_NONE;
 	const int64_t discovered_ns = session_deadline(OFFER_NS);
-	const int64_t end_ns = has_no_choice && p->values->wait_matched > 0 && !p->writer
+	const int64_t end_ns = has_no_choice && p->values->wait_matched > 0 && p->sample_count
 				       ? session_deadline(p->values->timeout_ns)
 				       : discovered_ns;
 	bool has_told = false;
@@ -336,13 +342,17 @@ static int await_offer(struct publisher *p, const char *text)
 
 	while ((rc = take_offer(p, false, NULL)) == EXIT_DONE && !*p->offered_name) {
 		if (session_now_ns() >= discovered_ns) {
+			const struct offer readers =
+				offer_find(p->session.participant, p->topic, false);
+
 			rc = take_offer(p, true, has_no_choice ? NULL : text);
 			if (rc != EXIT_DONE || *p->offered_name || session_now_ns() >= end_ns ||
-			    offer_find(p->session.participant, p->topic, false).has_other)
+			    readers.has_other || readers.has_guess)
 				break;
 			if (!has_told)
-				note("the sample is no ShapeType; waiting for a reader of %s that offers its type",
-				     p->topic);
+				complain(
+					"the sample is no ShapeType; waiting for a reader of %s that offers its type",
+					p->topic);
 			has_told = true;
 		}
 		if (session_wait(&p->session, -1, session_deadline(SLICE_NS / 5)) ==
@@ -477,14 +487,15 @@ static int settle_type(struct publisher *p, const char *line)
 
 static int write_stdin(struct publisher *p)
 {
-	struct lines lines = {.fd = STDIN_FILENO};
 	int rc = EXIT_DONE;
-	char *line;
+	char *line = p->first_line;
 
 	if (isatty(STDIN_FILENO))
 		note("type one JSON object a line; Ctrl-D ends");
 	while (rc == EXIT_DONE && (p->values->count < 0 || p->written < p->values->count)) {
-		enum lines_result got = lines_next(&lines, &p->session, &line);
+		enum lines_result got = p->first_line && p->written == 0
+						? LINES_LINE
+						: lines_next(&p->lines, &p->session, &line);
 
 		if (got == LINES_END)
 			break;
@@ -495,11 +506,10 @@ static int write_stdin(struct publisher *p)
 		else if (p->written == 0)
 			rc = settle_type(p, line);
 		if (rc == EXIT_DONE)
-			rc = parse(p, "stdin, line", (int64_t)lines.number, line, false);
+			rc = parse(p, "stdin, line", (int64_t)p->lines.number, line, false);
 		if (rc == EXIT_DONE)
 			rc = write_sample(p);
 	}
-	lines_fini(&lines);
 	if (rc == EXIT_DONE && p->written == 0 && p->values->endings.count)
 		rc = settle_type(p, p->values->endings.items[0]);
 	if (rc == EXIT_DONE && p->written < p->values->count)
@@ -544,7 +554,8 @@ static int wait_matched(struct publisher *p, uint32_t count)
 
 	if (rc == APUS_ETIMEDOUT && is_unnamed(p) && !*p->offered_name &&
 	    apus_writer_matched(p->writer) == 0 && is_refused_for_type(p)) {
-		const int code = take_offer(p, false, p->sample_count ? p->samples[0] : NULL);
+		const int code =
+			take_offer(p, false, p->sample_count ? p->samples[0] : p->first_line);
 
 		if (code != EXIT_DONE)
 			return code;
@@ -663,6 +674,24 @@ static void complete_qos(struct qos_words *words, const struct apus_qos *qos)
 		words->qos.history = APUS_KEEP_ALL;
 }
 
+/* A line that is there already spares the readers a writer of the wrong type. */
+static int read_ahead(struct publisher *p)
+{
+	enum lines_result got;
+	char *line;
+
+	if (p->values->count == 0 ||
+	    poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, FIRST_LINE_MS) != 1)
+		return EXIT_DONE;
+	got = lines_next(&p->lines, &p->session, &line);
+	if (got == LINES_STOPPED || got == LINES_FAILED)
+		return got == LINES_STOPPED ? stopped(p) : EXIT_USAGE;
+	if (got == LINES_END)
+		return EXIT_DONE;
+	p->first_line = line;
+	return needs_offer(p, line) ? await_offer(p, line) : EXIT_DONE;
+}
+
 static int open_and_publish(struct publisher *p, struct qos_words *words)
 {
 	static struct session_options session;
@@ -682,6 +711,8 @@ static int open_and_publish(struct publisher *p, struct qos_words *words)
 	complete_qos(words, &actual);
 	if (awaits_offer && (rc = await_offer(p, p->samples[0])) == EXIT_DONE)
 		rc = check_words(p);
+	if (checks_later)
+		rc = read_ahead(p);
 	if (rc == EXIT_DONE)
 		rc = open_writer(p);
 	if (rc == EXIT_DONE) {
@@ -715,6 +746,7 @@ static int check_and_run(struct publisher *p, const char *topic)
 		rc = open_and_publish(p, &words);
 	free(p->sample);
 	free(p->arena.at);
+	lines_fini(&p->lines);
 	return rc;
 }
 
@@ -722,7 +754,7 @@ static int run(const struct command *command, int argc, char **argv)
 {
 	static struct values values = {
 		.qos = "", .count = -1, .wait_matched = -1, .timeout_ns = 60 * NS_PER_SEC};
-	struct publisher publisher = {.values = &values};
+	struct publisher publisher = {.values = &values, .lines.fd = STDIN_FILENO};
 	int word_count, rc;
 
 	session_options_default(&values.session);

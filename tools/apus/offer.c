@@ -23,9 +23,12 @@ static bool visit(const struct apus_endpoint_info *e, void *user)
 	const bool has_own = e->complete_hash && !apus_type_builtin_of_hash(e->minimal_hash);
 	const bool offers = has_own || apus_type_builtin(e->type_name);
 
-	if (e->is_writer != s->of_writer || e->local || strcmp(e->topic, s->topic) != 0 ||
-	    apus_endpoint_data_is_guess(apus_endpoint_info_data(e)))
+	if (e->is_writer != s->of_writer || e->local || strcmp(e->topic, s->topic) != 0)
 		return true;
+	if (apus_endpoint_data_is_guess(apus_endpoint_info_data(e))) {
+		s->offer.has_guess = true;
+		return true;
+	}
 	s->offer.has_other |= !offers;
 	if (s->offer.is_found && !has_own)
 		return true;

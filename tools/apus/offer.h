@@ -10,6 +10,7 @@ struct offer {
 	char type_name[256]; /**< on the wire */
 	bool is_found;       /**< an endpoint has a built-in type, or announces its own */
 	bool has_own;
+	bool has_guess; /**< a reader of `apus sub` waits for a writer's type */
 	bool has_other; /**< an endpoint offers nothing; `type_name` is its own unless `is_found` */
 };
 
