@@ -163,7 +163,7 @@ WRONG = [
     (("sub",), ""),
     (("fly", "Square"), "fly"),
     (("sub", "Square", "--wings", "2"), "wings"),
-    (("pub", "Square", '{"color":"RED","x":1,"y":2}'), "shapesize"),
+    (("pub", "Square", '{"color":"RED","x":1,"y":2,"shapsize":3}'), "shapsize"),
     (("pub", "Square", '{"color":"RED","x":1,"y":2,"shapesize":3,"z":4}'), "z"),
     (("pub", "Square", '{"color":"RED","x":"one","y":2,"shapesize":3}'), "x"),
     (("pub", "Square", '{"color":"RED","x":4294967296,"y":2,"shapesize":3}'), "x"),
