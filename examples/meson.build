@@ -8,3 +8,4 @@ foreach name : ['memif', 'pinned_loop', 'publisher', 'subscriber']
   executable('example_' + name, name + '.c', dependencies: apus_dep)
 endforeach
 subdir('iex')
+subdir('orders')

@@ -38,6 +38,7 @@ static int choose_id(struct apus_ros_client *client)
 	for (size_t i = 0; i < sizeof(guid.bytes); i++)
 		hash = (hash ^ guid.bytes[i]) * UINT64_C(0x100000001b3);
 	memcpy(client->id, &hash, sizeof(client->id));
+	apus_requester_outlive_repliers(client->end.requester);
 	return apus_ros_forward(
 		apus_requester_set_correlator(client->end.requester, correlate, client));
 }

@@ -677,6 +677,9 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 		.transient_local = keeps_history(reader) && keeps_history(writer),
 		.local = reader->is_local,
 		.is_recorder = apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_RECORDS),
+		.store_bytes_max = apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES)
+					   ? reader->record->max_sample_bytes
+					   : 0,
 		.store_id = apus_ctl_endpoint_has_trait(reader, APUS_TRAIT_STORES)
 				    ? apus_ctl_store_id(reader->participant)
 				    : 0,
@@ -745,6 +748,7 @@ static bool fill_writer(const struct apus_ctl_publisher *p, const struct apus_ct
 		out->is_durable =
 			keeps_history(reader) && writer->record->qos.durability >= APUS_TRANSIENT;
 		out->is_feed = apus_ctl_endpoint_has_trait(writer, APUS_TRAIT_FEED);
+		out->store_id = out->is_feed ? apus_ctl_store_id(writer->participant) : 0;
 		out->xtypes_keys =
 			!writer->is_local && !(quirks_of(writer) & APUS_QUIRK_KEYS_BY_ID);
 		out->dialect = (uint8_t)apus_wire_dialect_of(quirks_of(writer));

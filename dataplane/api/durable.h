@@ -43,6 +43,11 @@ struct apus_dp_resume *apus_dp_start_create(int64_t since_ns);
 void apus_dp_start_destroy(struct apus_dp_resume *start);
 /** Adds changes that the reader has had. Returns false if they are invalid, or do not fit. */
 bool apus_dp_start_add(struct apus_dp_resume *start, const struct apus_feed_range *range);
+/** The reader is to get only what so many stores have; 0: live samples too. */
+void apus_dp_start_confirm(struct apus_dp_resume *start, uint32_t stores);
+/** The reader is to get only these numbers of one stream; see struct apus_stream_range. */
+void apus_dp_start_limit(struct apus_dp_resume *start, const struct apus_guid *stream,
+			 apus_seq first, apus_seq last);
 /** Gives the first request. */
 void apus_dp_start_request(const struct apus_dp_resume *start, struct apus_feed_request *out);
 
@@ -55,8 +60,9 @@ struct apus_dp_position_visitor {
 /** The time stands for the origins with the oldest samples, if there are more than `origins_max`. */
 void apus_dp_durable_position(struct apus_reader *r, size_t origins_max,
 			      const struct apus_dp_position_visitor *v);
-/** An enum apus_resume_state, or APUS_ELOST. */
-int apus_dp_durable_resume_state(struct apus_reader *r);
+/** An enum apus_resume_state, or APUS_ELOST with the oldest change that is left of the origin concerned. */
+int apus_dp_durable_resume_state(struct apus_reader *r,
+				 struct apus_sample_identity *first_left_out);
 
 /* ---- readers ---- */
 

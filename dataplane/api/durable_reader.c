@@ -53,6 +53,23 @@ bool apus_dp_start_add(struct apus_dp_resume *start, const struct apus_feed_rang
 	return true;
 }
 
+void apus_dp_start_confirm(struct apus_dp_resume *start, uint32_t stores)
+{
+	start->stores = stores;
+}
+
+void apus_dp_start_limit(struct apus_dp_resume *start, const struct apus_guid *stream,
+			 apus_seq first, apus_seq last)
+{
+	struct apus_dp_resume_writer *w = apus_dp_resume_find_or_add(start, stream);
+
+	w->last = apus_seq_max(w->last, first - 1);
+	start->starts_anywhere &= first == 0;
+	start->end = (struct apus_sample_identity){*stream, last ? last : APUS_DP_SEQ_MAX};
+	start->has_ended = start->is_caught_up = w->last >= start->end.seq;
+	start->is_open = !start->has_ended;
+}
+
 /* A durable reader that does not resume also names the streams of which it has nothing. */
 void apus_dp_start_request(const struct apus_dp_resume *p, struct apus_feed_request *out)
 {
@@ -60,6 +77,8 @@ void apus_dp_start_request(const struct apus_dp_resume *p, struct apus_feed_requ
 
 	*out = (struct apus_feed_request){p->request, p->is_open,
 					  repairs ? INT64_MAX : p->since_ns};
+	if (p->end.seq)
+		out->last[out->count++] = (struct apus_sample_identity){.guid = p->end.guid};
 	for (uint32_t i = p->count; p->is_open && i > 0 && out->count < APUS_FEED_REQUEST_WRITERS;
 	     i--) {
 		const struct apus_dp_resume_writer *w = &p->writers[i - 1];
@@ -95,7 +114,7 @@ void apus_dp_durable_position(struct apus_reader *r, size_t origins_max,
 	apus_dp_worker_end_turn(r->worker);
 }
 
-int apus_dp_durable_resume_state(struct apus_reader *r)
+int apus_dp_durable_resume_state(struct apus_reader *r, struct apus_sample_identity *first_left_out)
 {
 	const struct apus_dp_resume *p;
 	int state;
@@ -103,6 +122,7 @@ int apus_dp_durable_resume_state(struct apus_reader *r)
 	apus_dp_reader_turn(r);
 	p = r->dp->durable.resume;
 	state = p->has_aged_out ? APUS_ELOST : (int)apus_dp_resume_state(p);
+	*first_left_out = p->first_left;
 	apus_dp_worker_end_turn(r->worker);
 	return state;
 }

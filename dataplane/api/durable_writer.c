@@ -2,6 +2,7 @@
 /* What the durability module asks of a writer; see durable.h. */
 #include "dataplane/api/durable.h"
 
+#include "base/error.h"
 #include "dataplane/writer/internal.h"
 
 uint32_t apus_dp_durable_quorum(const struct apus_writer *w)
@@ -90,7 +91,37 @@ int64_t apus_dp_durable_skip_to(struct apus_writer *w, int64_t number)
 
 	apus_dp_writer_turn(w);
 	next = w->dp->number + 1;
+	if (number > next && w->dp->stores.before_skip.seq < w->dp->seq.last)
+		w->dp->stores.before_skip = (struct apus_dp_numbered){w->dp->seq.last, next - 1};
 	w->dp->number = apus_seq_max(next, number) - 1;
 	apus_dp_worker_end_turn(w->worker);
 	return next;
+}
+
+int64_t apus_writer_commit_point(struct apus_writer *writer)
+{
+	int64_t point;
+
+	if (!writer)
+		return apus_fail_argument();
+	if (!apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	if (!apus_dp_durable_quorum(writer))
+		return apus_fail(
+			APUS_ENOENT,
+			"writer \"%s\": no store confirms its samples; make it reliable, and TRANSIENT or PERSISTENT",
+			writer->topic);
+	apus_dp_writer_turn(writer);
+	if (writer->dp->readers.shm_count)
+		apus_dp_writer_look_at_shm(writer->dp, apus_mono_now());
+	point = apus_dp_writer_commit_point(writer->dp);
+	apus_dp_worker_end_turn(writer->worker);
+	if (point >= 0)
+		return point;
+	return apus_fail(
+		(int)point, "writer \"%s\": %s; apus_writer_wait_stored() clears this error",
+		writer->topic,
+		point == APUS_ELIMIT
+			? "a sample is too large for the stores; raise their --max-sample"
+			: "its full history has dropped unregistered instances before a store had them");
 }

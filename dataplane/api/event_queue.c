@@ -54,6 +54,23 @@ static APUS_ALWAYS_INLINE void drive(struct apus_event_queue *q, struct apus_mon
 		w->has_untold_work |= apus_dp_worker_poll_in_loop(w, now) > 0;
 }
 
+/* Lends the next half that has more than expired requests. */
+static APUS_NOINLINE int swap_in_time(struct apus_event_queue *q,
+				      const struct apus_event **events_out)
+{
+	int count = 0;
+
+	while (count == 0 && q->next != q->filling->events) {
+		*events_out = q->filling->events;
+		count = apus_dp_events_drop_expired(q, apus_dp_events_swap(q));
+		if (count == 0) {
+			apus_dp_events_unpin(q);
+			apus_dp_events_refill(q);
+		}
+	}
+	return count;
+}
+
 int apus_event_queue_take(struct apus_event_queue *queue, const struct apus_event **events_out)
 {
 	struct apus_dp_worker *w;
@@ -83,7 +100,8 @@ int apus_event_queue_take(struct apus_event_queue *queue, const struct apus_even
 		apus_dp_events_refill(queue);
 	*events_out = queue->filling->events;
 	if (queue->next != *events_out)
-		count = apus_dp_events_swap(queue);
+		count = APUS_UNLIKELY(queue->has_deadlines) ? swap_in_time(queue, events_out)
+							    : apus_dp_events_swap(queue);
 	else if (APUS_UNLIKELY(w->pack.is_holding))
 		apus_dp_pack_idle(w);
 	queue->tried_at = now;

@@ -13,9 +13,12 @@
 
 /** All zero: nothing was said. Numbers from the wire are untrusted, and only ever compared. */
 struct apus_dp_marks {
-	apus_seq coherent_seq;       /* the set's first number; APUS_WIRE_SEQ_UNKNOWN: a set ends */
-	apus_seq group_coherent_seq; /* the set's first number in its publisher's count */
-	apus_seq group_seq;          /* this change's number in that count */
+	apus_seq coherent_seq; /* the set's first number; APUS_WIRE_SEQ_UNKNOWN: a set ends */
+	union {
+		apus_seq group_coherent_seq; /* the set's first number in its publisher's count */
+		int64_t deadline_ns;         /* outside a set; see apus_dp_marks_deadline() */
+	};
+	apus_seq group_seq;              /* this change's number in that count */
 	struct apus_guid related_writer; /* valid if related_seq */
 	apus_seq related_seq;            /* or an original identity: wire/rtps/original.h */
 };
@@ -28,6 +31,12 @@ static inline bool apus_dp_is_related(const struct apus_guid *guid, apus_seq seq
 
 	return seq > 0 || apus_wire_is_original(seq) ||
 	       (seq == APUS_WIRE_SEQ_UNKNOWN && !apus_guid_equal(guid, &unknown));
+}
+
+/** The deadline of a request, by the monotonic clock of this host (base/host_clock.h); 0: none. It is untrusted. */
+static inline int64_t apus_dp_marks_deadline(const struct apus_dp_marks *marks)
+{
+	return marks && !marks->coherent_seq ? marks->deadline_ns : 0;
 }
 
 /** The marks of a change that repeats change `seq` of `writer`. The tag is 0 unless a store sends it. */
@@ -69,7 +78,7 @@ static inline void apus_dp_marks_read(const struct apus_wire_inline_qos *qos,
 	if (!qos->list)
 		return;
 	marks->coherent_seq = qos->coherent_seq;
-	marks->group_coherent_seq = qos->group_coherent_seq;
+	marks->group_coherent_seq = qos->coherent_seq ? qos->group_coherent_seq : 0;
 	marks->group_seq = qos->group_seq;
 	if (qos->has_related && apus_dp_is_related(&qos->related_guid, qos->related_seq)) {
 		marks->related_writer = qos->related_guid;
@@ -88,7 +97,7 @@ static inline struct apus_wire_inline_out apus_dp_marks_qos(const struct apus_dp
 {
 	return (struct apus_wire_inline_out){
 		.coherent_seq = marks->coherent_seq,
-		.group_coherent_seq = marks->group_coherent_seq,
+		.group_coherent_seq = marks->coherent_seq ? marks->group_coherent_seq : 0,
 		.group_seq = marks->group_seq,
 		.related_guid = marks->related_seq ? &marks->related_writer : NULL,
 		.related_seq = marks->related_seq};

@@ -322,6 +322,8 @@ void apus_dp_reader_adopt(struct apus_dp_reader *reader, struct apus_mono now)
 		merge(reader, snap, &o, now);
 	reader->parted = snap->parted;
 	apus_dp_durable_adopt(reader, now);
+	if (reader->inbox.addressees && reader->inbox.addressees->awaits_replies)
+		apus_dp_reader_alert(reader);
 	reader->adopted_generation = snap->generation;
 	/* Relaxed: pairs with publish_reader(), which reads nothing else of the reader. */
 	atomic_store_explicit(&reader->port.applied, o.has_refused ? 0 : snap->generation,
@@ -360,6 +362,8 @@ void apus_dp_reader_detach(struct apus_dp_reader *reader, struct apus_mono now)
 	if (reader->config.subscriber)
 		apus_dp_roster_leave(reader);
 	apus_dp_wheel_cancel(&reader->worker->wheel, &reader->sweep_timer);
+	if (reader->inbox.addressees)
+		apus_dp_wheel_cancel(&reader->worker->wheel, reader->inbox.addressees->timer);
 	apus_dp_alarm_cancel(&reader->worker->alarms, &reader->alarm);
 }
 

@@ -4,6 +4,7 @@ dataplane_sources += files(
   'adopt.c',
   'durable/backlog.c',
   'durable/catchup.c',
+  'durable/confirm.c',
   'durable/deferred.c',
   'durable/doubts.c',
   'durable/durable.c',

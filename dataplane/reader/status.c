@@ -27,7 +27,8 @@ static struct apus_dp_deadlines *deadlines_of(struct apus_dp_reader *r)
 
 void apus_dp_reader_raise_event(struct apus_dp_reader *r)
 {
-	if (!r->events.interest || r->events.is_raised || r->inbox.history.first == APUS_DP_NONE)
+	if (!r->events.interest || r->events.is_raised ||
+	    (r->inbox.history.first == APUS_DP_NONE && !r->events.is_alerted))
 		return;
 	r->events.is_raised = true;
 	(void)APUS_UNCANCELLED(eventfd_write(r->events.fd, 1));
@@ -42,6 +43,16 @@ void apus_dp_reader_raise(struct apus_dp_reader *reader)
 	apus_dp_reader_raise_event(reader);
 	if (reader->member && reader->inbox.history.first != APUS_DP_NONE)
 		apus_dp_source_wake(&reader->member->source);
+}
+
+void apus_dp_reader_alert(struct apus_dp_reader *reader)
+{
+	if (reader->member) {
+		apus_dp_source_wake(&reader->member->source);
+		return;
+	}
+	reader->events.is_alerted = true;
+	apus_dp_reader_raise(reader);
 }
 
 void apus_dp_reader_lower_event(struct apus_dp_reader *r)

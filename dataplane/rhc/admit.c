@@ -60,11 +60,11 @@ static void plan(struct apus_dp_inbox *inbox, uint32_t slot)
 		      (o->exclusive ? APUS_DP_STEP_OWNERSHIP : 0) |
 		      (o->separation_ns > 0 || o->late ? APUS_DP_STEP_RATE : 0) |
 		      (inbox->repeats_since.ns ? APUS_DP_STEP_RATE : 0) |
-		      (expires ? APUS_DP_STEP_LIFESPAN : 0) |
+		      (expires || inbox->takes_requests ? APUS_DP_STEP_LIFESPAN : 0) |
 		      (o->history.by_source ? APUS_DP_STEP_ORDER : 0) |
 		      (o->coherent ? APUS_DP_STEP_SET : 0) |
 		      (has_deadline ? APUS_DP_STEP_DEADLINE : 0) |
-		      (inbox->addressees ? APUS_DP_STEP_ADDRESSEE : 0) |
+		      (inbox->addressees || inbox->takes_requests ? APUS_DP_STEP_ADDRESSEE : 0) |
 		      (peer->is_durable ? APUS_DP_STEP_DURABLE : 0) |
 		      (peer->is_merged ? APUS_DP_STEP_MERGE : 0) |
 		      (peer->converts ? APUS_DP_STEP_CONVERT : 0) |

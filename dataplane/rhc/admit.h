@@ -15,6 +15,7 @@
 #ifndef APUS_DATAPLANE_ADMIT_H
 #define APUS_DATAPLANE_ADMIT_H
 
+#include "base/host_clock.h"
 #include "dataplane/filter/predicate.h"
 #include "dataplane/rhc/walk.h"
 
@@ -184,6 +185,8 @@ struct apus_dp_addressees {
 	int64_t (*correlate)(void *user, const void *payload,
 			     size_t payload_bytes); /* may be NULL */
 	void *user;
+	bool awaits_replies;         /* the end of a match may fail open requests */
+	struct apus_dp_timer *timer; /* the requester's, which ends with the reader */
 };
 
 /** A history and the state of its admission. Must not move after init. */
@@ -197,6 +200,8 @@ struct apus_dp_inbox {
 	struct apus_dp_history history;
 	struct apus_dp_inbox_counters counters;
 	const struct apus_dp_addressees *addressees; /* NULL unless the reader is a requester's */
+	bool takes_requests; /* it is a replier's, and drops expired requests */
+	struct apus_host_clock request_clock;
 	/* Watch lists: the repeat of a sample that was accepted since then is dropped. 0: none come. */
 	struct apus_mono repeats_since;
 	/* Judges a canonical key. NULL unless the reader has a watch list on a member of the key. */

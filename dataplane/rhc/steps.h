@@ -107,7 +107,17 @@ static inline bool apus_dp_arrival_is_in_set(const struct apus_dp_arrival *a)
 	return a->marks && a->marks->coherent_seq > 0;
 }
 
-/** When a sample expires. The shorter of the writer's and the reader's lifespan counts. */
+/** When a request expires; INT64_MAX for any other change. */
+static inline struct apus_mono apus_dp_inbox_deadline(const struct apus_dp_inbox *inbox,
+						      const struct apus_dp_marks *marks)
+{
+	const int64_t at_ns = inbox->takes_requests ? apus_dp_marks_deadline(marks) : 0;
+
+	return at_ns > 0 ? apus_mono_add((struct apus_mono){at_ns}, inbox->request_clock.offset_ns)
+			 : (struct apus_mono){INT64_MAX};
+}
+
+/** When a sample expires. The shorter of the writer's and the reader's lifespan counts, or a request's deadline. */
 static APUS_ALWAYS_INLINE struct apus_mono apus_dp_inbox_expiry(const struct apus_dp_inbox *inbox,
 								const struct apus_dp_arrival *a,
 								struct apus_mono now)
@@ -116,8 +126,9 @@ static APUS_ALWAYS_INLINE struct apus_mono apus_dp_inbox_expiry(const struct apu
 						 inbox->options.lifespan_ns);
 
 	if (lifespan_ns == APUS_INFINITE_NS)
-		return (struct apus_mono){INT64_MAX};
-	return apus_dp_expiry(lifespan_ns, a->source_time, a->wall_now, now);
+		return apus_dp_inbox_deadline(inbox, a->marks);
+	return apus_mono_min(apus_dp_expiry(lifespan_ns, a->source_time, a->wall_now, now),
+			     apus_dp_inbox_deadline(inbox, a->marks));
 }
 
 /* Sets each field by itself. A copy of the whole would wait for the stores that have built it. */

@@ -245,6 +245,8 @@ static void reindex(struct apus_dp_writer *w, struct apus_dp_destination *d)
 {
 	const bool indexed = apus_dp_writer_may_index(w, d);
 
+	if (w->service.selects)
+		return;
 	w->readers.indexed_count += indexed - (d->filtered && !w->config.directed);
 	apus_dp_writer_set_filtered(w, d, indexed || !d->state->host.local || w->config.directed);
 }

@@ -13,6 +13,7 @@
 #include "dataplane/writer/internal.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/select.h"
+#include "dataplane/writer/service/requests.h"
 #include "wire/bytes.h"
 
 #include <string.h>
@@ -169,12 +170,39 @@ bool apus_dp_writer_has_room_for_result(struct apus_dp_writer *w, uint32_t slot)
 	return !f->lacks_room;
 }
 
+/* The selection of a requester whose requests name repliers; see service/requests.h. */
+static void select_repliers(struct apus_dp_writer *w, uint32_t slot)
+{
+	const bool has_room = w->readers.states_used <= APUS_DP_RESULTS_IN_ENTRY ||
+			      apus_dp_writer_has_room_for_result(w, slot);
+	struct apus_dp_entry *e = &w->cache.entries[slot];
+
+	e->passed = 0;
+	e->evaluated = true;
+	e->unsure = true; /* so each reader applies its own filter */
+	w->filtering.evaluated++;
+	APUS_DP_EACH_MATCH (s, w) {
+		if (!apus_dp_requests_is_for(w, s) ||
+		    (!has_room && s->idx >= APUS_DP_RESULTS_IN_ENTRY))
+			continue;
+		if (s->destination != UINT32_MAX)
+			(void)apus_dp_writer_pass(w, &w->routes.destinations[s->destination],
+						  e->seq);
+		apus_dp_writer_keep_result(w, e, s);
+		s->rejected--;
+	}
+}
+
 void apus_dp_writer_select_all(struct apus_dp_writer *w, uint32_t slot)
 {
 	const apus_seq seq = w->seq.handed + 1;
 
 	if (apus_dp_writes_replies(w) && slot != APUS_SHM_NO_SLOT) {
 		apus_dp_replies_select(w, slot);
+		return;
+	}
+	if (w->service.selects && slot != APUS_SHM_NO_SLOT) {
+		select_repliers(w, slot);
 		return;
 	}
 	for (struct apus_dp_log *log = w->routes.logs; log; log = log->next)

@@ -20,6 +20,8 @@ void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_
 {
 	struct apus_dp_publisher *g = w->config.publisher;
 
+	if (w->service.deadline_ns)
+		marks->deadline_ns = w->service.deadline_ns - w->service.clock.offset_ns;
 	if (!g)
 		return;
 	if (apus_dp_publisher_counts(g))

@@ -8,6 +8,7 @@
  * served by no destination (awaited, demoted, without an address) and readers of rings are *pinned*: in
  * the heap for good. A best-effort reader is in the heap while samples wait in its subflow.
  */
+#include "dataplane/reader/queue/queue.h"
 #include "dataplane/writer/internal.h"
 
 static apus_seq acked_at(const struct apus_dp_writer *w, uint32_t at)
@@ -47,6 +48,8 @@ void apus_dp_writer_owing_acked(struct apus_dp_writer *w, struct apus_dp_writer_
 {
 	const uint32_t place = s->owing_at;
 
+	if (APUS_UNLIKELY(w->stores.source) && s->match->store_id && seq > s->acked)
+		apus_dp_source_wake(w->stores.source);
 	s->acked = seq;
 	if (place && seq >= s->owed_last && !apus_dp_is_pinned(s)) {
 		w->readers.owing[place - 1] = w->readers.owing[--w->readers.owing_count];
@@ -121,29 +124,4 @@ void apus_dp_writer_mark_overdue(struct apus_dp_writer *w, struct apus_mono now)
 	w->seq.overdue = w->seq.next_overdue;
 	w->seq.next_overdue = w->seq.sent;
 	w->seq.overdue_since = now;
-}
-
-/* The timer also finds unresponsive readers, which takes several checks. */
-int64_t apus_dp_writer_cursor_ns(const struct apus_dp_writer *w)
-{
-	const int64_t ns = apus_dp_writer_demote_ns(w) / 8;
-
-	return ns <= 0 || ns > APUS_DP_CURSORS_SLOW_NS ? APUS_DP_CURSORS_SLOW_NS
-						       : apus_seq_max(ns, APUS_DP_CURSORS_FIRST_NS);
-}
-
-/* The writers of a participant check at the same instants, so that one wake-up serves them all. The
- * phase comes from the GUID prefix, or the workers of all processes would wake at once. */
-void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now)
-{
-	uint32_t phase_ns;
-
-	memcpy(&phase_ns, w->config.guid.bytes + 8, sizeof(phase_ns));
-	apus_dp_wheel_arm_by(
-		&w->worker->wheel, &w->timers.shm,
-		apus_mono_add(now,
-			      w->readers.behind_count && !w->stall.period_ns
-				      ? APUS_DP_CURSORS_FIRST_NS
-				      : apus_dp_writer_cursor_ns(w) -
-						(now.ns + phase_ns) % apus_dp_writer_cursor_ns(w)));
 }

@@ -253,7 +253,8 @@ static void derive_network(struct apus_dp_writer *w)
 static void count_reader(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	/* A local reader's own test is just as near. */
-	const bool has_filter = s->match->predicate && !s->host.local && !apus_dp_writes_replies(w);
+	const bool has_filter = w->service.selects || (s->match->predicate && !s->host.local &&
+						       !apus_dp_writes_replies(w));
 
 	apus_dp_writer_skip_to(s, w->seq.sent);
 	if (apus_dp_is_reliable(s))
@@ -312,7 +313,7 @@ void apus_dp_writer_derive(struct apus_dp_writer *w, const struct apus_dp_writer
 {
 	apus_invariant(w->seq.sent == w->seq.handed);
 	/* An index that names more filters than there is room for matches cannot be used. */
-	if (apus_dp_writes_replies(w) ||
+	if (apus_dp_writes_replies(w) || w->service.selects ||
 	    (w->filtering.index && w->filtering.index->filter_count > w->readers.match_capacity))
 		w->filtering.index = NULL;
 	if (!newcomer || !is_apart(w, newcomer))

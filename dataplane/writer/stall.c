@@ -23,11 +23,6 @@ uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed)
 	return hash;
 }
 
-static void check_within(struct apus_dp_writer *w, int64_t ns, struct apus_mono now)
-{
-	apus_dp_wheel_arm_by(&w->worker->wheel, &w->timers.shm, apus_mono_add(now, ns));
-}
-
 /* A reader acknowledges a sample by passing its record. */
 static apus_seq acknowledged(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
 {
@@ -101,34 +96,6 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 		apus_dp_writer_watch_cursors(w, now);
 }
 
-/* A reader that is moving rings after half of its backlog, so that one wake-up serves many samples. */
-static void request_doorbells(struct apus_dp_writer *w, bool is_moving, struct apus_mono now)
-{
-	struct apus_dp_stall *stall = &w->stall;
-
-	APUS_DP_EACH_MATCH (s, w) {
-		struct apus_dp_shm_out *end = s->host.shm;
-		uint64_t backlog, wake_at;
-
-		if (!end || !apus_dp_is_reliable(s))
-			continue;
-		backlog = apus_shm_log_unread(&end->log->records, &end->member);
-		wake_at = end->member.taken + (is_moving && backlog > 1 ? backlog / 2 : 1);
-		/* Seq_cst: it precedes the load of the cursor, which the reader may have moved. */
-		(void)apus_shm_exchange(&end->page->wake_at, wake_at, seq_cst);
-		end->awaits_doorbell = apus_shm_log_refresh(&end->log->records, &end->member);
-		if (end->member.taken >= wake_at)
-			check_within(w, 0, now);
-	}
-	if (!stall->period_ns)
-		APUS_LIST_PUSH(w->worker->stalled, w, stall.next);
-	stall->period_ns =
-		is_moving || !stall->period_ns
-			? APUS_DP_CURSORS_FIRST_NS
-			: apus_seq_min(4 * stall->period_ns, apus_dp_writer_cursor_ns(w));
-	check_within(w, stall->period_ns, now);
-}
-
 /* True if a reader has moved since the last call. */
 static bool note_cursors(struct apus_dp_writer *w)
 {
@@ -144,7 +111,8 @@ static bool note_cursors(struct apus_dp_writer *w)
 void apus_dp_writer_stall(struct apus_dp_writer *w, struct apus_mono now)
 {
 	if (w->readers.shm_count && apus_dp_timer_armed(&w->timers.shm))
-		request_doorbells(w, note_cursors(w) || !w->stall.period_ns, now);
+		apus_dp_writer_request_doorbells(w, note_cursors(w) || !w->stall.period_ns, false,
+						 now);
 }
 
 void apus_dp_writer_end_stall(struct apus_dp_writer *w)
@@ -174,7 +142,7 @@ void apus_dp_writer_shm_fn(struct apus_dp_timer *timer, struct apus_mono now)
 	if (!apus_dp_timer_armed(&w->timers.shm)) {
 		apus_dp_writer_end_stall(w);
 	} else if (is_awaited) {
-		request_doorbells(w, is_moving, now);
+		apus_dp_writer_request_doorbells(w, is_moving, false, now);
 	} else {
 		apus_dp_writer_end_stall(w);
 		apus_dp_writer_watch_cursors(w, now);

@@ -30,6 +30,9 @@ uint64_t apus_dp_writer_progress(const struct apus_dp_writer *w, uint64_t seed);
 void apus_dp_writer_watch_cursors(struct apus_dp_writer *w, struct apus_mono now);
 /** Asks the readers to ring when they have got further than the writer last saw. */
 void apus_dp_writer_stall(struct apus_dp_writer *w, struct apus_mono now);
+/** Stalls the writer for its readers, or only for the stores that an event queue follows. */
+void apus_dp_writer_request_doorbells(struct apus_dp_writer *w, bool is_moving, bool only_stores,
+				      struct apus_mono now);
 /** Takes the writer out of the worker's list, if it is there. */
 void apus_dp_writer_end_stall(struct apus_dp_writer *w);
 

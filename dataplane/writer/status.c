@@ -128,10 +128,14 @@ void apus_dp_writer_wrote(struct apus_dp_writer *writer, struct apus_mono now)
 struct apus_mono apus_dp_writer_expiry(struct apus_dp_writer *writer, struct apus_wall source,
 				       struct apus_mono now)
 {
+	const struct apus_mono deadline = {writer->service.deadline_ns ? writer->service.deadline_ns
+								       : INT64_MAX};
+
 	if (!apus_dp_is_finite(writer->config.lifespan_ns))
-		return (struct apus_mono){INT64_MAX};
-	return apus_dp_expiry(writer->config.lifespan_ns, source,
-			      apus_quick_wall_at(&writer->worker->clock, now), now);
+		return deadline;
+	return apus_mono_min(deadline,
+			     apus_dp_expiry(writer->config.lifespan_ns, source,
+					    apus_quick_wall_at(&writer->worker->clock, now), now));
 }
 
 void apus_dp_writer_purge(struct apus_dp_writer *writer, struct apus_mono now)

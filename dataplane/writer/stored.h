@@ -10,25 +10,19 @@
 #ifndef APUS_DATAPLANE_WRITER_STORED_H
 #define APUS_DATAPLANE_WRITER_STORED_H
 
-#include <apus/writer.h>
-
+#include "dataplane/core/store_set.h"
 #include "dataplane/writer/writer.h"
 
 /** What a history without a declared length keeps for late joiners and stores. */
 #define APUS_DP_KEPT_SAMPLES 262144
 #define APUS_DP_KEPT_BYTES   ((uint64_t)64 << 20)
 
-/** A set of stores. A store that restarts has the same id as its dead process. All zero: empty. */
-struct apus_dp_stores {
-	uint32_t count, ids[APUS_STORES_MAX];
-};
-
-/** Adds a store, and returns the size of the set. */
-uint32_t apus_dp_stores_add(struct apus_dp_stores *set, uint32_t id);
 /** True if a sample is not stored yet, and the writer must keep it for the stores. */
 bool apus_dp_writer_owes_stores(struct apus_dp_writer *w, apus_seq seq);
 /** Whether as many stores as the writer needs have confirmed everything up to `seq`. */
 bool apus_dp_writer_is_stored(struct apus_dp_writer *w, apus_seq seq);
+/** See apus_writer_commit_point(). It returns the errors without a message. */
+int64_t apus_dp_writer_commit_point(struct apus_dp_writer *w);
 /** The history may forget the unregistered instances that end at or below this number. */
 apus_seq apus_dp_writer_evictable(struct apus_dp_writer *w);
 /** Notes a sample that is about to enter the history. */

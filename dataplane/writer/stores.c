@@ -3,16 +3,6 @@
 #include "dataplane/writer/internal.h"
 #include "dataplane/writer/stored.h"
 
-uint32_t apus_dp_stores_add(struct apus_dp_stores *set, uint32_t id)
-{
-	for (uint32_t i = 0; i < set->count; i++)
-		if (set->ids[i] == id)
-			return set->count;
-	if (set->count < APUS_STORES_MAX)
-		set->ids[set->count++] = id;
-	return set->count;
-}
-
 /* A late store acknowledges the dropped samples without having them. Those lie below w->stores.stored. */
 bool apus_dp_writer_is_stored(struct apus_dp_writer *w, apus_seq seq)
 {
@@ -71,4 +61,66 @@ apus_seq apus_dp_writer_evictable(struct apus_dp_writer *w)
 {
 	return apus_dp_writer_owes_stores(w, w->seq.min_acked) ? w->stores.stored
 							       : w->seq.min_acked;
+}
+
+/* ---- the commit point ---- */
+
+/* A store acknowledges a sample that is too large for it, and does not keep it. */
+static bool keeps_all(const struct apus_dp_writer *w, const struct apus_dp_writer_state *store)
+{
+	return !store->match->store_bytes_max ||
+	       w->stores.unchecked_bytes <= store->match->store_bytes_max;
+}
+
+/* How many stores have all changes up to a sequence number. */
+static uint32_t count_holders(const struct apus_dp_writer *w, apus_seq seq)
+{
+	struct apus_dp_stores stores = {0};
+
+	for (uint32_t i = 0; i < w->stores.count; i++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[w->stores.states[i]];
+
+		if (keeps_all(w, s) && apus_dp_writer_acked_by(w, s) >= seq)
+			apus_dp_stores_add(&stores, s->match->store_id);
+	}
+	return stores.count;
+}
+
+/* The stream's number of a change, or a lower one. Since its last skip, the stream has counted as the writer has. */
+static apus_seq number_of(const struct apus_dp_writer *w, apus_seq seq)
+{
+	const uint32_t slot = apus_dp_cache_find(&w->cache, seq);
+
+	if (seq == w->stores.before_skip.seq)
+		return w->stores.before_skip.number;
+	if (slot != APUS_SHM_NO_SLOT && !w->cache.entries[slot].is_repeat)
+		return apus_dp_identity_of(&w->config.guid, seq,
+					   apus_dp_cache_marks(&w->cache.entries[slot]))
+			.seq;
+	return seq > w->stores.before_skip.seq ? w->number - (w->seq.last - seq) : 0;
+}
+
+int64_t apus_dp_writer_commit_point(struct apus_dp_writer *w)
+{
+	struct apus_dp_numbered *point = &w->stores.committed;
+	bool is_refused = false;
+
+	w->stores.confirms = true;
+	if (w->stores.has_loss ||
+	    (w->cache.evicted_seq && !apus_dp_writer_is_stored(w, w->cache.evicted_seq)))
+		return APUS_ELOST;
+	for (uint32_t i = 0; i < w->stores.count; i++) {
+		const struct apus_dp_writer_state *s = &w->readers.states[w->stores.states[i]];
+		const apus_seq seq = apus_seq_min(apus_dp_writer_acked_by(w, s), w->seq.sent);
+
+		is_refused |= !keeps_all(w, s);
+		if (seq > point->seq && count_holders(w, seq) >= w->config.stores)
+			point->seq = seq;
+	}
+	if (is_refused && count_holders(w, 0) < w->config.stores)
+		return APUS_ELIMIT;
+	if (!apus_guid_is_stream(&w->config.stream))
+		return point->seq;
+	point->number = apus_seq_max(point->number, number_of(w, point->seq));
+	return point->number;
 }

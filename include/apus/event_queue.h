@@ -22,6 +22,10 @@ extern "C" {
 
 struct apus_condition;
 struct apus_event_queue;
+struct apus_replier; /* these four: <apus/request.h> */
+struct apus_requester;
+struct apus_request_id;
+struct apus_request_result;
 
 /** Later releases may add kinds, so ignore those that you do not know. */
 enum apus_event_kind {
@@ -31,15 +35,20 @@ enum apus_event_kind {
 	APUS_EVENT_WRITER_MATCHED = 3, /**< it precedes the writer's other events */
 	APUS_EVENT_WRITER_GONE = 4,    /**< the match has ended */
 	APUS_EVENT_LOST = 5, /**< samples are missing in front of the writer's next event */
+	APUS_EVENT_REQUEST = 6,
+	APUS_EVENT_REPLY = 7,          /**< `seq` is that of the request */
+	APUS_EVENT_REQUEST_FAILED = 8, /**< likewise */
+	APUS_EVENT_STORED =
+		9, /**< `seq` is what apus_writer_commit_point() returns, which may be an error */
 };
 
 /** All that an event points to is valid until the queue's next take, even if its reader is deleted meanwhile. */
 struct apus_event {
-	/** The sample, of the reader's type; NULL for any other kind. A large one of a fixed layout may lie in its
+	/** The sample, request or reply, of the reader's type; NULL for any other kind. A large one of a fixed layout may lie in its
 	 *  writer's memory, as that of apus_sample_image() does. */
 	const void *value;
 	void *user;   /**< as given to apus_event_queue_add() */
-	void *source; /**< the reader */
+	void *source; /**< the reader, requester, replier or writer */
 	/** As in struct apus_sample_info. All zero for a loss that no single writer accounts for. */
 	struct apus_guid writer;
 	int64_t seq;               /**< of a sample, dispose or unregister; otherwise 0 */
@@ -52,6 +61,10 @@ struct apus_event {
 		const void *key;
 		/** LOST: what the reader's status of lost samples has grown by. */
 		uint64_t lost_count;
+		/** REQUEST: for apus_replier_send(). Copy it to reply after the next take. */
+		const struct apus_request_id *request;
+		/** REPLY, REQUEST_FAILED: how the request has ended, with the caller's pointer. */
+		const struct apus_request_result *result;
 	};
 	uint32_t kind;     /**< enum apus_event_kind */
 	uint32_t reserved; /**< the library's */
@@ -80,6 +93,21 @@ APUS_API void apus_event_queue_destroy(struct apus_event_queue *queue);
  */
 APUS_API int apus_event_queue_add(struct apus_event_queue *queue, struct apus_reader *reader,
 				  void *user);
+
+/**
+ * The same for a requester without open requests; it returns APUS_EINVAL for another. Each request then ends with
+ * one REPLY or REQUEST_FAILED, unless apus_requester_cancel() has closed it before. Its calls and receives fail.
+ * The thread that sends may be another than the one that takes.
+ */
+APUS_API int apus_event_queue_add_requester(struct apus_event_queue *queue,
+					    struct apus_requester *requester, void *user);
+/** As apus_event_queue_add() for a replier, whose receives then fail. A take leaves expired requests out. */
+APUS_API int apus_event_queue_add_replier(struct apus_event_queue *queue,
+					  struct apus_replier *replier, void *user);
+/** As apus_event_queue_add() for a writer, which gets a STORED event when its commit point has advanced. One event
+ *  may stand for several commits. It returns APUS_ENOENT if the writer is best-effort or below TRANSIENT. */
+APUS_API int apus_event_queue_add_writer(struct apus_event_queue *queue, struct apus_writer *writer,
+					 void *user);
 
 /**
  * Ends the events of the previous take, and lends the next ones, oldest first. Returns their number, which may be 0,

@@ -25,8 +25,9 @@ struct apus_reader;
 struct apus_sample;
 struct apus_sample_info;
 struct apus_select;
-struct apus_start;      /* <apus/resume.h> */
-struct apus_subscriber; /* <apus/group.h> */
+struct apus_start;        /* <apus/resume.h> */
+struct apus_stream_range; /* the same */
+struct apus_subscriber;   /* <apus/group.h> */
 struct apus_watch_list;
 
 /* ---- the usual calls ---- */
@@ -65,6 +66,13 @@ struct apus_reader_options {
 	/** Not 0: a raw reader gets the replies to all clients, each number of a stream once, and stored
 	 *  changes with their original identities. See apus_raw_sample_origin(). */
 	size_t is_recorder;
+
+	/** The reader gets only these numbers of one stream. It implies `resume`, by default from the oldest sample. */
+	const struct apus_stream_range *range;
+	/** Not 0: the reader gets a sample only once `stores` stores have it on disk, and waits while fewer run.
+	 *  It implies `resume` too. */
+	uint32_t confirmed_only;
+	uint32_t stores; /**< up to APUS_STORES_MAX; 0 means 1 */
 };
 
 /**

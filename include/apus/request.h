@@ -4,6 +4,10 @@
  * the types need no correlation field. A service can have any number of requesters, and each one
  * receives only its own replies. docs/guides/request-reply.md has an example.
  *
+ * A request ends with its reply, with APUS_ETIMEDOUT at its deadline, or with APUS_ELOST once the repliers that
+ * could have it have gone. A replier is not handed a request that is known to have expired. After either error
+ * the request may still have been executed.
+ *
  * Thread rule: one thread at a time for each requester. One thread at a time may receive from a
  * replier, while any threads send. With declared limits only the constructors allocate.
  * Destroy requesters and repliers
@@ -60,36 +64,68 @@ APUS_API int apus_requester_set_correlator(struct apus_requester *requester,
 								size_t payload_bytes),
 					   void *user);
 
+/** How to send one request. Zero-initialise, and set `size` to sizeof(options). */
+struct apus_request_options {
+	size_t size;
+	int64_t timeout_ns; /**< from the start of the call to the request's deadline; 0: none */
+	/** Only this one of apus_requester_repliers() gets the request; NULL: all do. */
+	const struct apus_guid *replier;
+	void *user; /**< comes back with the request's end */
+};
+
+/** How a request has ended. The times are monotonic. */
+struct apus_request_result {
+	int64_t seq;
+	void *user;
+	/** 0 with a reply; APUS_ETIMEDOUT, APUS_ELOST, or why the reply cannot be deserialised. */
+	int code;
+	struct apus_guid replier; /**< that has replied; else the named one, or all zero */
+	int64_t sent_time_ns, end_time_ns;
+};
+
 /**
- * Waits for a replier, sends a request and waits for the first reply to it. What `*reply_out` holds
- * by pointer is valid until the requester's next call. A reply that comes too late is discarded.
- * Returns 0, APUS_ETIMEDOUT (the request may still be executed), or an error of the calls below.
+ * Waits for a replier, sends a request and waits for the first reply to it, all within the time-out, which is also
+ * the request's deadline. What `*reply_out` holds by pointer is valid until the requester's next call.
+ * Returns 0, APUS_ETIMEDOUT, APUS_ELOST, or an error of the calls below.
  */
 APUS_API int apus_requester_call(struct apus_requester *requester, const void *request,
 				 void *reply_out, int64_t timeout_ns);
+/** The same with options, which may be NULL. It does not wait for the match of a replier that it names. */
+APUS_API int apus_requester_call_with(struct apus_requester *requester, const void *request,
+				      void *reply_out, const struct apus_request_options *options);
 
 /**
- * Sends a request, which stays open until its reply is received or it is cancelled. Only matched
+ * Sends a request, which stays open until its end is received or it is cancelled. Only matched
  * repliers get it; see apus_requester_wait_replier().
  * Returns its sequence number (from 1), APUS_ELIMIT (max_pending), or an error of apus_write().
  */
 APUS_API int64_t apus_requester_send(struct apus_requester *requester, const void *request);
-/** The same for a serialised request, as apus_write_cdr(). */
+/** The same with options, which may be NULL. A request that names a replier fails with APUS_ENOENT if that is not
+ *  matched, and with APUS_EQOS unless the requests are volatile. */
+APUS_API int64_t apus_requester_send_with(struct apus_requester *requester, const void *request,
+					  const struct apus_request_options *options);
+/** As apus_requester_send() for a serialised request, as apus_write_cdr(). */
 APUS_API int64_t apus_requester_send_cdr(struct apus_requester *requester, const void *payload,
 					 size_t payload_bytes);
 /** The same with an encoder, as apus_write_encoded(). */
 APUS_API int64_t apus_requester_send_encoded(struct apus_requester *requester,
 					     const struct apus_encoder *encoder);
 /**
- * Waits for the first reply to the open request `seq`, or to any open request if `seq` is 0, and
- * closes that request. `*reply_out` is as above.
- * Returns the sequence number of the request, APUS_ETIMEDOUT (the request stays open), APUS_ENOENT
- * (`seq` is not open), APUS_ELIMIT (the reader's max_samples, by default 1,024, limits the replies
- * that wait in front of it), or an error of apus_take_next().
+ * Waits for the end of the open request `seq`, or of any open request if `seq` is 0, and closes that request.
+ * If `result_out->code` is 0, `*reply_out` has the first reply, as above. A later reply is discarded.
+ * Returns 0, APUS_ETIMEDOUT (no request has ended), APUS_ENOENT (`seq` is not open), APUS_ELIMIT (the reader's
+ * max_samples, by default 1,024, limits the replies that wait in front of it), or an error of apus_take().
  */
+APUS_API int apus_requester_next(struct apus_requester *requester, int64_t seq, void *reply_out,
+				 struct apus_request_result *result_out, int64_t timeout_ns);
+/** The same, but lends the reply. Give it back with apus_return() on apus_requester_reader(). */
+APUS_API int apus_requester_next_sample(struct apus_requester *requester, int64_t seq,
+					struct apus_sample *reply_out,
+					struct apus_request_result *result_out, int64_t timeout_ns);
+/** As apus_requester_next(), but returns the sequence number of the request, or the code of its result. */
 APUS_API int64_t apus_requester_receive(struct apus_requester *requester, int64_t seq,
 					void *reply_out, int64_t timeout_ns);
-/** The same, but lends the reply. Give it back with apus_return() on apus_requester_reader(). */
+/** The same, but lends the reply. */
 APUS_API int64_t apus_requester_receive_sample(struct apus_requester *requester, int64_t seq,
 					       struct apus_sample *reply_out, int64_t timeout_ns);
 /** The sequence number of the oldest open request; 0 if none is open, or APUS_EINVAL. */
@@ -100,7 +136,8 @@ APUS_API int apus_requester_cancel(struct apus_requester *requester, int64_t seq
 /** The requester's writer, for its GUID and statuses. The requester owns it. Any thread. */
 APUS_API struct apus_writer *apus_requester_writer(const struct apus_requester *requester);
 /** The requester's reader. To use it in a waitset or an event loop, receive with `seq` 0 and a
- *  time-out of 0 until that fails, and only then wait. Do not take from it. Any thread. */
+ *  time-out of 0 until that times out, and only then wait. It signals failed requests too. Do not take from it.
+ *  Any thread. */
 APUS_API struct apus_reader *apus_requester_reader(const struct apus_requester *requester);
 
 /* ---- repliers ---- */
@@ -153,6 +190,9 @@ APUS_API struct apus_writer *apus_replier_writer(const struct apus_replier *repl
 
 /* ---- internal: both sides in one struct ----
  * For ServiceOptions in C++, the ROS plug-in and the store. Applications call the constructors above. */
+
+/** Keeps requests open when their repliers have gone, as ROS 2 expects. NULL is allowed. */
+APUS_API void apus_requester_outlive_repliers(struct apus_requester *requester);
 
 /** A writer or a reader. The members mean the same as in their own options; leave the other kind's zero. */
 struct apus_endpoint_options {

@@ -32,10 +32,18 @@ struct apus_start {
 	int64_t time_ns;      /**< the first source time, in nanoseconds since 1970 */
 };
 
+/** Numbers of a stream (<apus/stream.h>). Both ends belong to the range. The stores do not read what comes before. */
+struct apus_stream_range {
+	const char *stream; /**< its name, as in the writers' options */
+	int64_t first;      /**< 0: the oldest that is left */
+	int64_t last; /**< 0: no end. The reader waits for numbers that are yet to be written */
+};
+
 enum apus_resume_state {
-	APUS_RESUME_WAITING = 0,   /**< the reader needs a store, and none serves it */
+	APUS_RESUME_WAITING = 0,   /**< the reader needs stores, and too few serve it */
 	APUS_RESUME_REPLAYING = 1, /**< it reads from a store */
 	APUS_RESUME_LIVE = 2,      /**< it has caught up */
+	APUS_RESUME_ENDED = 3, /**< it has received all of its range; samples may be left to take */
 };
 
 /**
@@ -52,6 +60,9 @@ APUS_API int apus_reader_position(struct apus_reader *reader, char *text_out, si
  * Also fails with APUS_EINVAL or APUS_ECLOSED. Any thread.
  */
 APUS_API int apus_reader_resume_state(struct apus_reader *reader);
+/** After that APUS_ELOST, the first number that is left of the stream or writer concerned; otherwise 0.
+ *  Fails with APUS_EINVAL or APUS_ECLOSED. Any thread. */
+APUS_API int64_t apus_reader_first_left(struct apus_reader *reader);
 
 #ifdef __cplusplus
 }

@@ -265,7 +265,8 @@ struct apus_feed_request {
 	 *  an ordinary reader asks for the holes of its streams. */
 	int64_t time_ns;
 	uint32_t count;
-	struct apus_sample_identity last[APUS_FEED_REQUEST_WRITERS]; /**< that it has */
+	/** What it has. If a reader that resumes begins with the number 0, it wants only that stream. */
+	struct apus_sample_identity last[APUS_FEED_REQUEST_WRITERS];
 };
 
 /** Reads a reader's GROUP_DATA. Returns false if the reader does not resume. Any thread, also inside

@@ -14,7 +14,7 @@ from ._model import Kind
 from ._participant import Participant, ParticipantInfo
 from ._reader import Reader
 from ._recording import Recording, read_recording
-from ._service import Replier, Request, Requester
+from ._service import Replier, Request, Requester, RequestResult
 from ._writer import Writer
 
 __version__ = _native.VERSION
@@ -22,8 +22,8 @@ __all__ = [
     "Batch", "Bound", "Case", "ClosedError", "DefaultCase", "DeniedError", "DtypeWarning", "EndpointInfo", "Error",
     "Event", "EventKind", "EventQueue", "External", "Id", "InvalidError", "Key", "Kind", "LimitError", "LostError",
     "Mismatch", "MustUnderstand", "NotFoundError", "Participant", "ParticipantInfo", "Reader", "Recording", "Replier",
-    "Request", "Requester", "Sample", "Shape", "State", "Status", "Timeout", "Writer", "char", "default", "deserialize",
-    "dtype", "enum", "fit_arrays_by_value", "float32", "float64", "int16", "int32", "int64", "int8", "load_idl",
-    "load_msg", "octet", "read_recording", "ros_wstring", "serialize", "struct", "uint16", "uint32", "uint64", "uint8",
-    "union", "wchar", "wstring",
+    "Request", "Requester", "RequestResult", "Sample", "Shape", "State", "Status", "Timeout", "Writer", "char",
+    "default", "deserialize", "dtype", "enum", "fit_arrays_by_value", "float32", "float64", "int16", "int32", "int64",
+    "int8", "load_idl", "load_msg", "octet", "read_recording", "ros_wstring", "serialize", "struct", "uint16", "uint32",
+    "uint64", "uint8", "union", "wchar", "wstring",
 ]

@@ -12,7 +12,9 @@ from typing import Any, NamedTuple
 from . import _native
 from ._entity import Entity
 from ._reader import Reader
+from ._service import Replier, Requester
 from ._waiting import Deadline
+from ._writer import Writer
 
 
 class EventKind(enum.IntEnum):
@@ -24,6 +26,10 @@ class EventKind(enum.IntEnum):
     WRITER_MATCHED = 3
     WRITER_GONE = 4
     LOST = 5
+    REQUEST = 6
+    REPLY = 7
+    REQUEST_FAILED = 8
+    STORED = 9
 
 
 class Event(NamedTuple):
@@ -31,15 +37,18 @@ class Event(NamedTuple):
 
     kind: EventKind
     source: Any
-    """The reader."""
+    """The reader, requester, replier or writer."""
     data: Any
-    """The sample. For a dispose or unregister only its keys count. None for the other kinds."""
+    """The sample, request or reply. For a dispose or unregister only its keys count. None for the other kinds."""
     source_time: int
     reception_time: int
     seq: int
+    """For the end of a request its number. For STORED the commit point; negative if Writer.commit_point raises."""
     writer: bytes
     lost: int
     """How many samples are missing here."""
+    detail: Any
+    """For REQUEST the Request, to reply with. For REPLY and REQUEST_FAILED the RequestResult. Otherwise None."""
 
 
 _KINDS = tuple(EventKind)
@@ -53,12 +62,14 @@ class EventQueue(Entity):
         super().__init__(_native.event_queue(participant._handle), participant._children)
         self._sources: list[tuple[_native.Handle, Entity]] = []
         self._prune_at = 16
+        self._has_services = False
         self._lock = threading.Lock()
         self._unseen: Iterator[Event] = iter(())
 
-    def add(self, reader: Reader[Any]) -> None:
-        """From now on the reader's samples become events, and its takes fail."""
-        source = (reader._handle, reader)
+    def add(self, entity: Reader[Any] | Requester[Any, Any] | Replier[Any, Any] | Writer[Any]) -> None:
+        """From now on what it receives becomes events, and its takes and calls fail. A writer gives STORED events."""
+        is_service = isinstance(entity, (Requester, Replier))
+        source = (entity._reader._handle if isinstance(entity, (Requester, Replier)) else entity._handle, entity)
         with self._lock:
             if len(self._sources) >= self._prune_at:
                 self._sources = [each for each in self._sources if not _native.is_deleted(each[0])]
@@ -69,6 +80,9 @@ class EventQueue(Entity):
             except Exception:
                 self._sources.pop()
                 raise
+            self._has_services |= is_service
+            if isinstance(entity, Requester):
+                entity._is_queued = True
 
     def close(self) -> None:
         super().close()
@@ -81,7 +95,11 @@ class EventQueue(Entity):
                 return events
             if wait_ns:
                 _native.wait_events(self._handle, wait_ns)
-            return list(map(_event_of, _native.take_events(self._handle, _KINDS)))
+            events = list(map(_event_of, _native.take_events(self._handle, _KINDS)))
+            if not self._has_services:
+                return events
+            return [e if e.detail is None else e._replace(detail=e.source._detail_of(e.seq, e.data, e.detail))
+                    for e in events]
 
     def take(self, timeout: float | None = 0) -> list[Event]:
         """Takes the next events, oldest first. It waits up to `timeout` seconds for one."""

@@ -112,12 +112,21 @@ class Participant(Announced):
     def reader(self, topic: str, type: type[T] | None = None, *, filter: str | None = None,
                parameters: Iterable[Parameter] = (), watch: Iterable[Parameter] | None = None,
                watch_field: str | None = None, resume: str | datetime.datetime | None = None, last_value: bool = False,
+               stream: str | None = None, first: int = 0, last: int = 0, confirmed: bool | int = False,
                ignore_own: bool = False, never_block: bool = False, type_name: str | None = None,
                user_data: bytes = b"", worker: int = 0, ros_profile: str | None = None, **qos: Any) -> Reader[T]:
         """Without a type, the reader asks a writer as find_type() does. The QoS is as for writer().
 
         `resume` reads from a store: "" from its oldest sample, or from a Reader.position or a time.
+        With `stream`, the reader gets only that stream's numbers from `first` to `last`; 0 leaves an end open.
+        With `confirmed`, it gets a sample once a store has it on disk, or that many stores. Both imply `resume`.
         """
+        if stream is None and (first or last):
+            raise InvalidError("first and last are numbers of a stream; name it with stream")
+        if confirmed < 0:
+            raise InvalidError(f"confirmed is True or a number of stores, not {confirmed}")
+        if resume is None and (stream is not None or confirmed):
+            resume = ""
         self._refuse_in_ros(user_data=user_data)
         if type is None:
             type, type_name = self._find_type(topic, 10)
@@ -128,11 +137,13 @@ class Participant(Announced):
         handle = _native.reader(self._handle, topic, model.node, type_name, qos_words(qos), user_data, worker,
                                 (filter, literals(parameters)),
                                 (watch is not None, () if watch is None else keys(watch, watched), watch_field), start,
+                                (stream, first, last), min(confirmed, 1 << 16),
                                 (bool(last_value), bool(ignore_own), bool(never_block)))
         reader: Reader[T] = Reader(handle, self, topic, model, qos)
         reader._watched = watched
         if resume is not None:
             reader._resumes, reader._ready.source = True, Source.READY_OR_LOSS
+        reader._has_end = bool(last)
         if not self._keeps_readers and not _is_statement():
             self._let_go(reader)
             _cycles.note(topic, reader)

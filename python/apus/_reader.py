@@ -21,7 +21,9 @@ from ._words import Parameter, keys, literals
 
 T = TypeVar("T")
 R = TypeVar("R")
-LIVE = 2
+LIVE, ENDED = 2, 3
+END_POLL = 0.1
+"""A range whose last sample is filtered out ends without a signal."""
 
 
 def _checked(limit: int) -> int:
@@ -46,13 +48,17 @@ class Reader(Endpoint[T]):
     is_new: whether no sample of the instance has been taken or read since it came alive.
     """
 
-    _resumes = False
+    _resumes = _has_end = False
     _watched: Member | None = None
 
     def _check_resuming(self) -> None:
         """Raises LostError if the store has lost what the reader needs, because no more samples would come."""
         if self._resumes:
             _native.call(self._handle, "resume_state")
+
+    def _is_over(self) -> bool:
+        """True if a range has ended. One more take must follow, since its last samples may have just come."""
+        return self._has_end and self.has_ended
 
     def _wait(self, deadline: Deadline) -> bool:
         """Returns False once the time has passed."""
@@ -71,6 +77,8 @@ class Reader(Endpoint[T]):
             _cycles.collect()
         deadline = Deadline(timeout)
         while not has(result := attempt()):
+            if self._is_over():
+                return attempt()
             if selects and deadline.left():
                 return self._await_selected(attempt, deadline, has)
             if not self._wait(deadline):
@@ -95,7 +103,9 @@ class Reader(Endpoint[T]):
         with (self._arrival if selects else self._ready).watch() as watch:
             while not has(result := attempt()) and deadline.left():
                 self._check_resuming()
-                await watch.wait(deadline)
+                if self._is_over():
+                    return attempt()
+                await watch.wait(Deadline(deadline.left(END_POLL)) if self._has_end else deadline)
         return result
 
     def _selected(self, limit: int, select: dict[str, Any], needs_data: bool = False) -> list[Any]:
@@ -241,3 +251,13 @@ class Reader(Endpoint[T]):
     def is_live(self) -> bool:
         """Whether a resuming reader has caught up."""
         return _native.call(self._handle, "resume_state") == LIVE
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether a reader of a stream has received its last number. Samples may be left to take."""
+        return _native.call(self._handle, "resume_state") == ENDED
+
+    @property
+    def first_left(self) -> int:
+        """After a LostError of a resuming reader, the first number that retention has left; otherwise 0."""
+        return _native.call(self._handle, "first_left")

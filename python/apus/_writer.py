@@ -199,6 +199,11 @@ class Writer(Endpoint[T]):
         """As wait_stored(), for asyncio."""
         await self._wait_async("wait_stored", Deadline(timeout))
 
+    @property
+    def commit_point(self) -> int:
+        """The highest number that the stores have synced: of the stream, or else of the writer's own samples."""
+        return _native.call(self._handle, "commit_point")
+
     def stored_number(self, stores: int = 1, timeout: float | None = None) -> int:
         """Asks so many stores for the highest number of the writer's stream; 0 if it is new."""
         return Deadline(timeout).block(self._handle, "stored_number", stores)

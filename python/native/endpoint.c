@@ -143,16 +143,18 @@ static PyObject *reader(PyObject *Py_UNUSED(module), PyObject *arguments)
 	struct texts parameters = {0}, keys = {0};
 	PyObject *participant, *words, *result = NULL;
 	struct apus_watch_list watch;
+	struct apus_stream_range range;
 	struct apus_start start;
 	struct handle *h;
 	struct node *n;
 	int watches;
 
-	if (PyArg_ParseTuple(arguments, "OsO&zOO&i(zO&)(pO&z)(zL)(bbb)", &participant, &o.topic,
-			     as_topic_node, &n, &o.type_name, &words, as_user_data, &data,
+	if (PyArg_ParseTuple(arguments, "OsO&zOO&i(zO&)(pO&z)(zL)(zLL)I(bbb)", &participant,
+			     &o.topic, as_topic_node, &n, &o.type_name, &words, as_user_data, &data,
 			     &o.worker_idx, &o.filter_expression, as_texts, &parameters, &watches,
 			     as_texts, &keys, &watch.member, &start.position, &start.time_ns,
-			     &o.last_value, &o.ignores_own, &o.never_blocks) &&
+			     &range.stream, &range.first, &range.last, &o.stores, &o.last_value,
+			     &o.ignores_own, &o.never_blocks) &&
 	    (h = endpoint_of(participant, READER, n, o.topic, words, &qos))) {
 		watch.keys = keys.at;
 		watch.key_count = keys.count;
@@ -161,6 +163,8 @@ static PyObject *reader(PyObject *Py_UNUSED(module), PyObject *arguments)
 		o.filter_parameter_count = parameters.count;
 		o.watch = watches ? &watch : NULL;
 		o.resume = start.position ? &start : NULL;
+		o.range = range.stream ? &range : NULL;
+		o.confirmed_only = o.stores != 0;
 		result = open_reader(h, &o);
 	}
 	free(parameters.at);

@@ -30,6 +30,18 @@ static struct handle *handle_of(PyObject *source)
 	return (struct handle *)PyTuple_GetItem(source, 0);
 }
 
+/* A requester or a replier is named by its reader. */
+static int add_endpoint(struct apus_event_queue *queue, const struct handle *h, PyObject *source)
+{
+	if (h->kind == WRITER)
+		return apus_event_queue_add_writer(queue, h->entity, source);
+	if (h->parent->kind == REQUESTER)
+		return apus_event_queue_add_requester(queue, h->parent->entity, source);
+	if (h->parent->kind == REPLIER)
+		return apus_event_queue_add_replier(queue, h->parent->entity, source);
+	return apus_event_queue_add(queue, h->entity, source);
+}
+
 static PyObject *add(PyObject *Py_UNUSED(module), PyObject *arguments)
 {
 	PyObject *handle, *source;
@@ -39,10 +51,10 @@ static PyObject *add(PyObject *Py_UNUSED(module), PyObject *arguments)
 	if (!PyArg_ParseTuple(arguments, "OO!", &handle, &PyTuple_Type, &source) ||
 	    !handle_of(source) || !(h = pin(handle, EVENT_QUEUE)))
 		return nullptr;
-	if (!(reader = pin((PyObject *)handle_of(source), READER)))
+	if (!(reader = pin((PyObject *)handle_of(source), READER | WRITER)))
 		return unpinned(h, nullptr);
 	/* The GIL keeps takes of the reader away. */
-	rc = apus_event_queue_add(h->entity, reader->entity, source);
+	rc = add_endpoint(h->entity, reader, source);
 	return unpinned(h, unpinned(reader, result_of(rc)));
 }
 
@@ -51,6 +63,17 @@ static PyObject *is_deleted(PyObject *Py_UNUSED(module), PyObject *handle)
 {
 	return PyBool_FromLong(Py_TYPE(handle) != handle_class ||
 			       !((struct handle *)handle)->entity);
+}
+
+/* The id of a request, or the code and the time of the sending for its end. */
+static PyObject *detail_of(const struct apus_event *e, int64_t wall_offset_ns)
+{
+	if (e->kind == APUS_EVENT_REQUEST)
+		return PyBytes_FromStringAndSize((const char *)e->request, sizeof(*e->request));
+	if (e->kind == APUS_EVENT_REPLY || e->kind == APUS_EVENT_REQUEST_FAILED)
+		return Py_BuildValue("iL", e->result->code,
+				     (long long)(e->result->sent_time_ns + wall_offset_ns));
+	return Py_NewRef(Py_None);
 }
 
 /* The fields of Event. `kinds` has the member of EventKind for each kind. */
@@ -65,11 +88,12 @@ static PyObject *row_of(const struct apus_event *e, PyObject *kinds, int64_t wal
 			     : Py_NewRef(Py_None);
 	if (!data)
 		return nullptr;
-	return Py_BuildValue("OONLLLy#K", kind, PyTuple_GetItem(e->user, 1), data,
+	return Py_BuildValue("OONLLLy#KN", kind, PyTuple_GetItem(e->user, 1), data,
 			     (long long)e->source_time_ns,
 			     (long long)(e->reception_time_ns + wall_offset_ns), (long long)e->seq,
 			     &e->writer, (Py_ssize_t)sizeof(e->writer),
-			     (unsigned long long)(e->kind == APUS_EVENT_LOST ? e->lost_count : 0));
+			     (unsigned long long)(e->kind == APUS_EVENT_LOST ? e->lost_count : 0),
+			     detail_of(e, wall_offset_ns));
 }
 
 /* An event that cannot be converted costs no other: the next take raises the first such exception. */

@@ -23,6 +23,8 @@ static int64_t call_writer(struct apus_writer *w, const char *name, int64_t valu
 		return apus_writer_wait_acked_step(w, state, value);
 	if (is(name, "wait_stored"))
 		return apus_writer_wait_stored_step(w, state, value);
+	if (is(name, "commit_point"))
+		return apus_writer_commit_point(w);
 	if (is(name, "stored_number"))
 		return apus_writer_stored_number_step(w, count, state, value);
 	if (is(name, "set_next_number"))
@@ -48,6 +50,8 @@ static int64_t call_reader(struct apus_reader *r, const char *name, int64_t valu
 		return apus_reader_wait_filter(r, value);
 	if (is(name, "wait_for_historical_data"))
 		return apus_reader_wait_for_historical_data(r, value);
+	if (is(name, "first_left"))
+		return apus_reader_first_left(r);
 	if (is(name, "resume_state"))
 		return apus_reader_resume_state(r);
 	return is(name, "matched") ? (int64_t)apus_reader_matched(r) : APUS_EINVAL;

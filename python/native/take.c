@@ -261,21 +261,49 @@ static PyObject *lookup_instance(PyObject *Py_UNUSED(module), PyObject *argument
 	return unpinned(h, result);
 }
 
+/* Returns the number of a request that has ended, its code, and the payload of its reply. */
 static PyObject *take_reply(PyObject *Py_UNUSED(module), PyObject *handle)
 {
 	struct handle *h = pin(handle, REQUESTER);
+	struct apus_request_result result;
 	struct apus_sample sample;
 	PyObject *payload;
-	int64_t seq;
+	int rc;
 
 	if (!h)
 		return NULL;
-	seq = apus_requester_receive_sample(h->entity, 0, &sample, 0);
-	if (seq < 0)
-		return unpinned(h, seq == APUS_ETIMEDOUT ? Py_NewRef(Py_None) : result_of(seq));
+	rc = apus_requester_next_sample(h->entity, 0, &sample, &result, 0);
+	if (rc < 0)
+		return unpinned(h, rc == APUS_ETIMEDOUT ? Py_NewRef(Py_None) : result_of(rc));
 	payload = PyBytes_FromStringAndSize(sample.payload, sample.payload_bytes);
-	(void)apus_return(apus_requester_reader(h->entity), &sample, 1);
-	return unpinned(h, Py_BuildValue("LN", (long long)seq, payload));
+	if (!result.code)
+		(void)apus_return(apus_requester_reader(h->entity), &sample, 1);
+	return unpinned(h, Py_BuildValue("LiN", (long long)result.seq, result.code, payload));
+}
+
+/* The GUIDs, one behind the other. */
+static PyObject *repliers(PyObject *Py_UNUSED(module), PyObject *handle)
+{
+	struct handle *h = pin(handle, REQUESTER);
+	struct apus_guid *guids = NULL;
+	PyObject *result;
+	int count, room;
+
+	if (!h)
+		return NULL;
+	for (room = 0;
+	     (count = apus_requester_repliers(h->entity, guids, (uint32_t)room)) > room;) {
+		free(guids);
+		room = count;
+		guids = calloc((size_t)room, sizeof(*guids));
+		if (!guids)
+			return unpinned(h, PyErr_NoMemory());
+	}
+	result = count < 0 ? result_of(count)
+			   : PyBytes_FromStringAndSize((const char *)guids,
+						       count * (Py_ssize_t)sizeof(*guids));
+	free(guids);
+	return unpinned(h, result);
 }
 
 static PyObject *deserialize(PyObject *Py_UNUSED(module), PyObject *arguments)
@@ -455,6 +483,7 @@ PyMethodDef take_functions[] = {
 	{"take_rows", take_rows, METH_VARARGS},
 	{"take_loan", take_loan, METH_VARARGS},
 	{"take_reply", take_reply, METH_O},
+	{"repliers", repliers, METH_O},
 	{"lookup_instance", lookup_instance, METH_VARARGS},
 	{"access", access_selected, METH_VARARGS},
 	{"deserialize", deserialize, METH_VARARGS},

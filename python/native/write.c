@@ -14,6 +14,7 @@ struct write {
 	enum apus_change kind;
 	int64_t source_time_ns;
 	const struct apus_request_id *request;
+	struct apus_request_options terms;
 };
 
 static int64_t attempt(const struct write *w, int64_t blocking_ns)
@@ -23,7 +24,7 @@ static int64_t attempt(const struct write *w, int64_t blocking_ns)
 	int64_t result;
 
 	if (parent->kind == REQUESTER)
-		result = apus_requester_send(parent->entity, w->value);
+		result = apus_requester_send_with(parent->entity, w->value, &w->terms);
 	else if (parent->kind == REPLIER)
 		result = apus_replier_send(parent->entity, w->request, w->value, 0);
 	else if (w->is_loaned)
@@ -61,11 +62,11 @@ static PyObject *write_patiently(const struct write *w, size_t bytes, int64_t pa
 }
 
 /* The arguments are the handle, the sample, the patience, the source time or None, and the kind of change
- * or the id of a request. */
+ * or the id of a request. A requester passes its time-out as the time, and may name a replier as the kind. */
 static PyObject *write_sample(PyObject *Py_UNUSED(module), PyObject *const *arguments,
 			      Py_ssize_t count)
 {
-	struct write w = {.source_time_ns = INT64_MIN};
+	struct write w = {.source_time_ns = INT64_MIN, .terms.size = sizeof(w.terms)};
 	int64_t patience_ns;
 	PyObject *result;
 	struct scratch s;
@@ -75,10 +76,13 @@ static PyObject *write_sample(PyObject *Py_UNUSED(module), PyObject *const *argu
 	patience_ns = PyLong_AsLongLong(arguments[2]);
 	if (PyBytes_CheckExact(arguments[4]) && PyBytes_Size(arguments[4]) == sizeof(*w.request))
 		w.request = (const void *)PyBytes_AsString(arguments[4]);
+	else if (PyBytes_CheckExact(arguments[4]) &&
+		 PyBytes_Size(arguments[4]) == sizeof(*w.terms.replier))
+		w.terms.replier = (const void *)PyBytes_AsString(arguments[4]);
 	else
 		w.kind = (enum apus_change)PyLong_AsLong(arguments[4]);
 	if (arguments[3] != Py_None)
-		w.source_time_ns = PyLong_AsLongLong(arguments[3]);
+		w.terms.timeout_ns = w.source_time_ns = PyLong_AsLongLong(arguments[3]);
 	if (PyErr_Occurred() || !(w.handle = pin(arguments[0], WRITER)))
 		return NULL;
 	scratch_init(&s);

@@ -107,12 +107,21 @@ bool received_wants_all_streams(const struct client *c)
 	return c->was_asked && c->requested.durability != APUS_VOLATILE;
 }
 
+/* True if the reader wants only another stream. */
+static bool is_excluded(const struct client *c, const struct apus_guid *origin)
+{
+	return c->resumes && !c->repairs && c->request->count && c->request->last[0].seq == 0 &&
+	       !same_guid(&c->request->last[0].guid, origin);
+}
+
 int64_t walk_requested(const struct client *c, const struct apus_guid *origin)
 {
 	const struct received *h = find(c, origin);
 	struct origin o;
 
 	if (c->repairs && !(apus_guid_is_stream(origin) && (h || received_wants_all_streams(c))))
+		return INT64_MAX;
+	if (is_excluded(c, origin))
 		return INT64_MAX;
 	if (!h || !apus_ranges_has(&h->ranges, 1))
 		return 0;

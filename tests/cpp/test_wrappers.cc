@@ -393,6 +393,44 @@ static void a_waitset_waits_for_conditions()
 	CHECK(guard.set(true) && waitset.wait(patience) && !large.triggered());
 }
 
+static apus::Event await_event(const apus::EventQueue &queue, apus_event_kind kind)
+{
+	for (;;) {
+		CHECK(queue.wait(patience));
+		for (const apus::Event event : queue.take())
+			if (event.kind() == kind)
+				return event;
+	}
+}
+
+static void requests_end_in_a_queue_or_a_call()
+{
+	const apus::Participant participant = join();
+	const apus::Replier<test_Tick, test_Order> replier(participant, "Risk");
+	const apus::Requester<test_Tick, test_Order> requester(participant, "Risk");
+	const apus::EventQueue queue(participant);
+	apus_request_result result;
+	test_Order reply;
+	test_Tick request;
+
+	CHECK(requester.wait_replier(patience) && requester.repliers().size() == 1);
+	CHECK(requester.send({1, 1}, {std::chrono::milliseconds(1), {}, &request}));
+	CHECK(requester.next(0, reply, result, patience) && result.code == APUS_ETIMEDOUT &&
+	      result.user == &request);
+
+	CHECK(queue.add(replier) && queue.add(requester));
+	CHECK(requester.send({1, 2}, {patience, requester.repliers()[0], &reply}));
+	const apus::Event asked = await_event(queue, APUS_EVENT_REQUEST);
+
+	CHECK(asked.get(replier, request) && request.size == 2 && !asked.result());
+	CHECK(replier.send(*asked.request_id(), order(2, "passed")));
+	const apus::Event answered = await_event(queue, APUS_EVENT_REPLY);
+
+	CHECK(answered.get(requester, reply) && reply.id == 2 && answered.result()->user == &reply);
+	CHECK(queue.add(replier.writer()).error().code() == APUS_ENOENT);
+	CHECK(replier.writer().commit_point().error().code() == APUS_ENOENT);
+}
+
 static void a_requester_receives_its_replies()
 {
 	const apus::Replier<test_Tick, test_Order> replier(join(), "Lookup");
@@ -611,6 +649,7 @@ int main()
 	groups_live_as_long_as_their_members();
 	a_waitset_waits_for_conditions();
 	a_requester_receives_its_replies();
+	requests_end_in_a_queue_or_a_call();
 	a_ros_node_has_topics();
 	ros_topics_take_the_options_of_other_topics();
 	a_ros_client_calls_a_service();

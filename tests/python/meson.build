@@ -4,7 +4,8 @@
 if not have_python or not have_idl or get_option('b_sanitize') != 'none'
   subdir_done()
 endif
-foreach name, suite : {'types': 'unit', 'data': 'unit', 'features': 'unit', 'safety': 'unit', 'wheel': 'packaging',
+foreach name, suite : {'types': 'unit', 'data': 'unit', 'features': 'unit', 'orders': 'unit',
+                       'safety': 'unit', 'wheel': 'packaging',
                        'wide': 'unit', 'values': 'unit', 'properties': ['unit', 'extended'], 'waits': 'unit',
                        'processes': 'unit', 'conversions': 'unit', 'recordings': 'unit', 'events': 'unit',
                        'hints': 'lint'}

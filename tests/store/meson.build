@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 store_programs = [executable('desk', 'desk.c', dependencies: apus_dep),
+  executable('commit_point', 'commit_point.c', dependencies: apus_dep),
   shared_module('hung_disk', 'hung_disk.c', override_options: ['b_sanitize=none']),
   shared_module('slow_clock', 'slow_clock.c', override_options: ['b_sanitize=none'])]
 with_store = {
@@ -16,7 +17,7 @@ test('store_releases', find_program('test_releases.py'), args: [apus], suite: 'r
 # The commands, each test with a DDS domain of its own.
 store_extended = ['doubts', 'failover', 'late', 'model', 'peers', 'places', 'tombstones', 'types', 'unsent', 'writers']
 store_later = ['extended'] + (get_option('b_sanitize') == 'none' ? [] : ['release'])
-foreach name : ['contract', 'disk', 'history', 'quiet', 'resume', 'store', 'values', 'versions'] + store_extended
+foreach name : ['confirmed', 'contract', 'disk', 'history', 'quiet', 'resume', 'store', 'values', 'versions'] + store_extended
   test('store_' + name, find_program('test_' + name + '.py'), args: [apus], depends: store_programs,
     suite: ['unit'] + (name in store_extended ? store_later : []), timeout: 180)
 endforeach

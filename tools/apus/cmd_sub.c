@@ -23,6 +23,7 @@
 #include "tools/apus/commands.h"
 #include "toolkit/common/endpoint.h"
 #include <apus/raw.h>
+#include <apus/stream.h>
 
 #include "tools/apus/meter.h"
 #include "tools/apus/overview.h"
@@ -48,10 +49,10 @@
 struct values {
 	struct session_options session;
 	struct type_choice type;
-	const char *qos, *filter, *resume, *since, *watch, *watch_member;
-	int64_t count, timeout_ns;
+	const char *qos, *filter, *resume, *since, *stream, *watch, *watch_member;
+	int64_t count, timeout_ns, first, last, stores;
 	struct option_list msg_paths, partitions, parameters, excluded;
-	bool json, stats, rate, full;
+	bool confirmed, json, stats, rate, full;
 };
 
 #define OPTION(name, argument, help, kind, field, min, max) \
@@ -74,6 +75,15 @@ static const struct option options[] = {
 	       resume, 0, 0),
 	OPTION("since", "TIME", "without a position, start at this source time in the store",
 	       OPTION_TEXT, since, 0, 0),
+	OPTION("confirmed", NULL, "take only what a store has on disk", OPTION_FLAG, confirmed, 0,
+	       0),
+	OPTION("stores", "N", "with --confirmed, what N stores have", OPTION_NUMBER, stores, 1,
+	       APUS_STORES_MAX),
+	OPTION("stream", "NAME", "take only this stream; needs a store", OPTION_TEXT, stream, 0, 0),
+	OPTION("first", "N", "start at this number of the stream", OPTION_NUMBER, first, 1,
+	       APUS_STREAM_NUMBER_MAX),
+	OPTION("last", "N", "end behind this number; 1 if --timeout comes first", OPTION_NUMBER,
+	       last, 1, APUS_STREAM_NUMBER_MAX),
 	OPTION("watch", "FILE", "take only the keys in FILE, one a line; follow its changes",
 	       OPTION_TEXT, watch, 0, 0),
 	OPTION("watch-member", "M", "the member that --watch lists (default: the key)", OPTION_TEXT,
@@ -131,7 +141,14 @@ static bool enough(const struct subscriber *s)
 
 static bool resumes(const struct subscriber *s)
 {
-	return s->values->resume || s->values->since;
+	return s->values->resume || s->values->since || s->values->confirmed || s->values->stream;
+}
+
+/* True once the reader has received all numbers up to --last. */
+static bool has_ended(const struct subscriber *s)
+{
+	return s->values->last && s->reader &&
+	       apus_reader_resume_state(s->reader) == APUS_RESUME_ENDED;
 }
 
 static void measure(struct subscriber *s, const struct apus_sample *sample)
@@ -431,6 +448,7 @@ static int receive(struct subscriber *s)
 {
 	int64_t deadline =
 		s->session.node ? s->ros_deadline_ns : session_deadline(s->values->timeout_ns);
+	bool is_whole = false;
 	int rc = EXIT_DONE;
 
 	s->meter.begun_ns = session_now_ns();
@@ -447,6 +465,7 @@ static int receive(struct subscriber *s)
 			rc = follow_writer(s);
 		if (rc == EXIT_DONE && !s->watch && readers_have_news(&s->readers) && s->reader)
 			rc = open_reader(s);
+		is_whole = has_ended(s);
 		if (rc == EXIT_DONE)
 			rc = drain(s, s->list.path && until < wake ? until : wake);
 		watch_file_follow(&s->list, s->reader);
@@ -458,8 +477,8 @@ static int receive(struct subscriber *s)
 		if (rc == EXIT_DONE && is_guess(s) && !s->session.stopped &&
 		    session_now_ns() < deadline)
 			rc = follow_writer(s);
-	} while (rc == EXIT_DONE && !enough(s) && !s->session.stopped &&
-		 session_now_ns() < deadline);
+	} while (rc == EXIT_DONE && !enough(s) && (!is_whole || s->is_behind) &&
+		 !s->session.stopped && session_now_ns() < deadline);
 	if (rc == EXIT_DONE)
 		rc = drain_rest(s);
 	if (s->meter.samples > 0)
@@ -515,6 +534,7 @@ static int subscribe(struct subscriber *s)
 	int rc = receive(s);
 	uint32_t matched = s->reader ? apus_reader_matched(s->reader) : 0;
 	bool is_short = s->values->count > 0 && !enough(s);
+	const bool is_cut = s->values->last && !enough(s) && !has_ended(s);
 
 	if (rc != EXIT_DONE)
 		return rc;
@@ -528,8 +548,10 @@ static int subscribe(struct subscriber *s)
 			 s->session.stopped ? "stopped" : "time is over", s->printed,
 			 s->values->count, matched);
 	if (resumes(s) && s->reader && apus_reader_resume_state(s->reader) == APUS_RESUME_WAITING)
-		complain("no store has served topic %s; run `apus store --db FILE` in this domain",
-			 s->topic);
+		complain("%s served topic %s; run `apus store --db FILE` in this domain",
+			 s->values->stores > 1 ? "too few stores have" : "no store has", s->topic);
+	if (is_cut)
+		complain("number %" PRId64 " of the stream has not come", s->values->last);
 	if (s->printed == 0 && matched == 0 && !s->session.stopped)
 		explain_unmatched(s->session.participant,
 				  s->reader ? apus_reader_topic(s->reader) : s->topic, NULL,
@@ -541,7 +563,7 @@ static int subscribe(struct subscriber *s)
 	if (s->values->stats && s->reader)
 		apus_visit_reader_stats(s->reader, print_stat, NULL);
 	rc = s->reader ? report_losses(s) : EXIT_DONE;
-	return rc == EXIT_DONE && is_short ? EXIT_TIMED_OUT : rc;
+	return rc == EXIT_DONE && (is_short || is_cut) ? EXIT_TIMED_OUT : rc;
 }
 
 /* ---- setting up --------------------------------------------------------------------------------- */
@@ -550,12 +572,17 @@ static int create_reader(struct subscriber *s, struct apus_reader_options option
 			 struct apus_reader **reader_out)
 {
 	const struct apus_watch_list list = {s->list.keys, s->list.count, s->values->watch_member};
+	const struct apus_stream_range range = {s->values->stream, s->values->first,
+						s->values->last};
 
 	if (s->session.node)
 		return apus_ros_subscription_new(s->session.node, &options, 0, reader_out);
 	options.data = s->watch ? &guessed : NULL;
 	options.watch = s->list.path ? &list : NULL;
 	options.resume = resumes(s) ? &s->bookmark.start : NULL;
+	options.range = range.stream ? &range : NULL;
+	options.confirmed_only = s->values->confirmed;
+	options.stores = (uint32_t)s->values->stores;
 	return apus_reader_new(s->session.participant, &options, reader_out);
 }
 
@@ -804,6 +831,13 @@ static int run(const struct command *command, int argc, char **argv)
 	rc = run_overview(&values, argv, word_count);
 	if (rc >= 0)
 		return rc;
+	if (values.stores && !values.confirmed)
+		return complain("--stores counts only with --confirmed");
+	if ((values.first || values.last) && !values.stream)
+		return complain(
+			"--first and --last are numbers of a stream; name it with --stream");
+	if (values.last && values.last < values.first)
+		return complain("--last %" PRId64 " lies before --first", values.last);
 	subscriber.topic = argv[0];
 	subscriber.list.path = values.watch;
 	rc = values.watch ? watch_file_load(&subscriber.list) : EXIT_DONE;
@@ -829,7 +863,7 @@ const struct command cmd_sub = {
 	"Without --type and --idl, the command gets the type from a writer of the topic, and assumes\n"
 	"ShapeType until then. The reader is created once a writer is known, or after a\n"
 	"second without one. A filter that does not fit ShapeType waits for the writer.\n\n" ENDPOINT_QOS_HELP
-	"--resume and --since make the reader reliable and at least transient.\n"
+	"--resume, --since, --confirmed and --stream make the reader reliable and at least transient.\n"
 	"The history is keep_all unless given, and the reader best effort: it may miss what is sent while\n"
 	"it is being matched, or faster than it takes. With reliability=reliable it gets what a matched\n"
 	"keep_all writer sends, and prints all that has arrived before it ends. A keep_last writer can still\n"

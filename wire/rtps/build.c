@@ -225,6 +225,21 @@ static uint8_t *put_original(uint8_t *p, const struct apus_wire_inline_out *q)
 		       apus_wire_original_tag(q->related_seq));
 }
 
+void apus_wire_deadline_list(uint8_t out[APUS_WIRE_DEADLINE_LIST_BYTES],
+			     const struct apus_guid *related, int64_t related_seq,
+			     struct apus_wire_deadline deadline)
+{
+	const uint64_t numbers[] = {deadline.clock, (uint64_t)deadline.at_ns,
+				    (uint64_t)deadline.left_ns};
+
+	out = put_related(out, PID_RELATED_SAMPLE,
+			  &(struct apus_wire_inline_out){.related_guid = related,
+							 .related_seq = related_seq});
+	out = put_parameter(out, APUS_WIRE_PID_DEADLINE, APUS_WIRE_DEADLINE_VALUE_BYTES);
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		out = put_u32(put_u32(out, (uint32_t)numbers[i]), (uint32_t)(numbers[i] >> 32));
+}
+
 static APUS_NOINLINE uint8_t *put_marks(uint8_t *p, const struct apus_wire_inline_out *q)
 {
 	p = put_seq_parameter(p, PID_COHERENT_SET, q->coherent_seq);

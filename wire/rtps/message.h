@@ -21,6 +21,7 @@
 #include "base/atomics.h"
 #include "base/clock.h"
 #include "base/guid.h"
+#include "wire/rtps/deadline.h"
 #include "wire/rtps/original.h"
 #include "wire/rtps/vendor.h"
 #include "wire/time.h"
@@ -171,6 +172,7 @@ struct apus_wire_inline_qos {
 	apus_seq related_seq; /**< … and its sample, valid if has_related; untrusted value */
 	const uint8_t *filter_info; /**< raw ContentFilterInfo_t (byte order of the submessage) … */
 	uint32_t filter_info_bytes; /**< … 0: none */
+	const uint8_t *deadline;    /**< for apus_wire_deadline_get(); NULL: none */
 	const uint8_t *directed;    /**< PID_DIRECTED_WRITE: raw list of reader GUIDs, NULL: none */
 	uint32_t directed_bytes;
 	/** PID_COHERENT_SET: first sample of the set; APUS_WIRE_SEQ_UNKNOWN: the set ends; 0: none. Untrusted,

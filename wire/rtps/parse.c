@@ -141,6 +141,9 @@ static void take_parameter(uint16_t pid, struct apus_wire_cursor *r, uint16_t ve
 			take_related(r, qos);
 		else if (pid == APUS_WIRE_PID_ORIGINAL_TAG && vendor == APUS_WIRE_VENDOR)
 			take_original(pid, r, qos);
+		else if (pid == APUS_WIRE_PID_DEADLINE && vendor == APUS_WIRE_VENDOR &&
+			 apus_wire_cursor_left(r) >= APUS_WIRE_DEADLINE_VALUE_BYTES)
+			qos->deadline = r->at;
 		return;
 	}
 	switch (pid & ~PID_MUST_UNDERSTAND) {

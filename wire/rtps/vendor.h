@@ -30,12 +30,14 @@ enum apus_wire_feature {
 	APUS_WIRE_FEATURE_BURSTS = 1 << 26,
 	/** They take those with several runs too. */
 	APUS_WIRE_FEATURE_SHARED_BURSTS = 1 << 27,
+	/** Its repliers take the deadlines of requests; see deadline.h. */
+	APUS_WIRE_FEATURE_DEADLINES = 1 << 29,
 };
 
 /** The features of this release. */
 #define APUS_WIRE_FEATURES                                                  \
 	((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_HUGE_LOGS | \
-	 APUS_WIRE_FEATURE_BURSTS | APUS_WIRE_FEATURE_SHARED_BURSTS)
+	 APUS_WIRE_FEATURE_BURSTS | APUS_WIRE_FEATURE_SHARED_BURSTS | APUS_WIRE_FEATURE_DEADLINES)
 
 /** True for Apus 0.7 or later. Any other peer is offered no extension. A client of a Discovery Server
  *  announces no version. */

@@ -201,15 +201,32 @@ int apus_reader_position(struct apus_reader *reader, char *text_out, size_t byte
 
 int apus_reader_resume_state(struct apus_reader *reader)
 {
+	struct apus_sample_identity first_left;
 	int rc = check_reader(reader);
 
 	if (rc != 0)
 		return rc;
-	rc = apus_dp_durable_resume_state(reader);
+	rc = apus_dp_durable_resume_state(reader, &first_left);
 	if (rc >= 0)
 		return rc;
+	if (apus_guid_is_stream(&first_left.guid))
+		return apus_fail(
+			rc,
+			"reader \"%s\": its position has aged out of the store, and the first number left is %lld; start there, or run a store that still has the samples, and raise the store's --max-age or --max-size",
+			reader->topic, (long long)first_left.seq);
 	return apus_fail(
 		rc,
 		"reader \"%s\": its position has aged out of the store; run a store that still has the samples, or start from a later time or from the oldest sample, and raise the store's --max-age or --max-size",
 		reader->topic);
+}
+
+int64_t apus_reader_first_left(struct apus_reader *reader)
+{
+	struct apus_sample_identity first_left;
+	const int rc = check_reader(reader);
+
+	if (rc != 0)
+		return rc;
+	(void)apus_dp_durable_resume_state(reader, &first_left);
+	return first_left.seq;
 }

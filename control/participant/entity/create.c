@@ -103,6 +103,8 @@ int apus_feed_new(struct apus_participant *participant, const struct apus_endpoi
 
 static const char *find_conflict(const struct apus_reader_options *o)
 {
+	if (o->stores && !o->confirmed_only)
+		return "a reader's stores count only for confirmed samples; set confirmed_only too";
 	if (o->resume && o->last_value)
 		return "resume needs KEEP_ALL and last_value needs KEEP_LAST; choose one of them";
 	if (o->resume && o->ignores_own)
@@ -117,8 +119,12 @@ int apus_ctl_read_reader_options(const struct apus_reader_options *given,
 {
 	const int rc =
 		apus_ctl_read_options(given, READER_BYTES_MIN, options_out, sizeof(*options_out));
-	const char *conflict = find_conflict(options_out);
+	static const struct apus_start oldest;
+	const char *conflict;
 
+	if (!options_out->resume && (options_out->confirmed_only || options_out->range))
+		options_out->resume = &oldest;
+	conflict = find_conflict(options_out);
 	return conflict ? apus_fail(APUS_EINVAL, "options: %s", conflict) : rc;
 }
 

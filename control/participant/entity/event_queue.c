@@ -7,6 +7,7 @@
 #include "base/shared/refusal.h"
 #include "control/participant/entity/entities.h"
 #include "control/participant/status/status.h"
+#include "dataplane/api/durable.h"
 #include "wire/discovery/form.h"
 
 #include <sys/eventfd.h>
@@ -159,7 +160,8 @@ static int check_reader(const struct apus_reader *r)
 	return 0;
 }
 
-int apus_event_queue_add(struct apus_event_queue *queue, struct apus_reader *reader, void *user)
+int apus_ctl_event_queue_add(struct apus_event_queue *queue, struct apus_reader *reader, void *user,
+			     void *handle, const struct apus_dp_service_events *service)
 {
 	APUS_DEFER_CANCEL;
 	int rc;
@@ -172,10 +174,11 @@ int apus_event_queue_add(struct apus_event_queue *queue, struct apus_reader *rea
 	    (rc = apus_ctl_event_queue_retain(queue, reader->participant, reader->worker, "reader",
 					      reader->topic)) != 0)
 		return rc;
-	reader->member = apus_dp_member_create(
-		queue, reader->dp,
-		&(struct apus_dp_member_config){user, reader, quota_of(reader->dp),
-						reader->value_bytes, reader->value_budget});
+	reader->member =
+		apus_dp_member_create(queue, reader->dp,
+				      &(struct apus_dp_member_config){
+					      user, handle, quota_of(reader->dp),
+					      reader->value_bytes, reader->value_budget, service});
 	if (!reader->member) {
 		apus_ctl_event_queue_release(queue);
 		return apus_fail(APUS_ENOMEM,
@@ -188,6 +191,11 @@ int apus_event_queue_add(struct apus_event_queue *queue, struct apus_reader *rea
 	return 0;
 }
 
+int apus_event_queue_add(struct apus_event_queue *queue, struct apus_reader *reader, void *user)
+{
+	return apus_ctl_event_queue_add(queue, reader, user, reader, nullptr);
+}
+
 bool apus_ctl_event_queue_retire(struct apus_reader *r)
 {
 	struct apus_event_queue *q = r->member->source.queue;
@@ -198,4 +206,82 @@ bool apus_ctl_event_queue_retire(struct apus_reader *r)
 	apus_dp_worker_end_turn(r->worker);
 	apus_ctl_event_queue_release(q);
 	return is_kept;
+}
+
+/* ---- writers -------------------------------------------------------------------------------- */
+
+struct commit_source {
+	struct apus_dp_source source;
+	int64_t told; /* by the latest event */
+};
+
+static void tell_commit_point(struct apus_dp_source *source, struct apus_mono now)
+{
+	struct commit_source *s = APUS_CONTAINER_OF(source, struct commit_source, source);
+	const struct apus_writer *w = source->handle;
+	const int64_t point = apus_dp_writer_commit_point(w->dp);
+	struct apus_event *e;
+
+	if (point == s->told)
+		return;
+	if (!apus_dp_events_room(source->queue)) {
+		apus_dp_source_wake(source);
+		return;
+	}
+	e = apus_dp_source_append(source, APUS_EVENT_STORED, now);
+	e->writer = w->dp->config.guid;
+	e->seq = s->told = point;
+	apus_dp_events_tell(source->queue);
+}
+
+int apus_event_queue_add_writer(struct apus_event_queue *queue, struct apus_writer *writer,
+				void *user)
+{
+	APUS_DEFER_CANCEL;
+	struct commit_source *s;
+	int rc;
+
+	if (!queue || !writer)
+		return apus_fail_argument();
+	if (!apus_dp_alive(queue->fork_count) || !apus_dp_alive(writer->fork_count))
+		return APUS_ECLOSED;
+	if (writer->dp->stores.source)
+		return apus_fail(APUS_EEXIST, "writer \"%s\" is in an event queue already",
+				 writer->topic);
+	if (!apus_dp_durable_quorum(writer))
+		return (int)apus_writer_commit_point(writer); /* for its message */
+	rc = apus_ctl_event_queue_retain(queue, writer->participant, writer->worker, "writer",
+					 writer->topic);
+	if (rc != 0)
+		return rc;
+	s = calloc(1, sizeof(*s));
+	if (!s) {
+		apus_ctl_event_queue_release(queue);
+		return apus_fail(APUS_ENOMEM, "writer \"%s\": no memory for its events",
+				 writer->topic);
+	}
+	s->source = (struct apus_dp_source){
+		.queue = queue, .user = user, .handle = writer, .feed = tell_commit_point};
+	apus_dp_writer_turn(writer);
+	writer->dp->stores.source = &s->source;
+	writer->dp->stores.confirms = true;
+	if (writer->dp->readers.shm_count)
+		apus_dp_writer_look_at_shm(writer->dp, apus_mono_now());
+	apus_dp_source_wake(&s->source);
+	apus_dp_worker_end_turn(writer->worker);
+	return 0;
+}
+
+void apus_ctl_event_queue_remove_writer(struct apus_writer *w)
+{
+	struct apus_dp_source *source = w->dp->stores.source;
+
+	if (!source)
+		return;
+	apus_dp_writer_turn(w);
+	apus_dp_source_leave(source);
+	w->dp->stores.source = nullptr;
+	apus_dp_worker_end_turn(w->worker);
+	apus_ctl_event_queue_release(source->queue);
+	free(APUS_CONTAINER_OF(source, struct commit_source, source));
 }

@@ -11,6 +11,11 @@ int apus_ctl_event_queue_retain(struct apus_event_queue *q, struct apus_particip
 				struct apus_dp_worker *worker, const char *what, const char *name);
 /** A source has left. No lock held. */
 void apus_ctl_event_queue_release(struct apus_event_queue *q);
+/** As apus_event_queue_add(). The events have the source `handle`, and `service` may be NULL. */
+int apus_ctl_event_queue_add(struct apus_event_queue *queue, struct apus_reader *reader, void *user,
+			     void *handle, const struct apus_dp_service_events *service);
+/** Takes a writer out of its queue, if it is in one. No lock held. */
+void apus_ctl_event_queue_remove_writer(struct apus_writer *w);
 /** Ends the membership of a reader that has left its worker. Returns true if the queue has taken its part of the data
  *  plane over. No lock held. */
 bool apus_ctl_event_queue_retire(struct apus_reader *r);

@@ -75,12 +75,16 @@ static int prepare_reader(struct apus_participant *p, struct apus_reader *r,
 
 static int make_dp_reader(struct apus_participant *p, struct apus_reader *r,
 			  const struct apus_reader_options *o, const struct apus_qos *qos,
-			  const struct apus_ctl_sink *sink)
+			  const struct apus_ctl_reader_kind *kind)
 {
+	const struct apus_ctl_sink *sink = kind->sink;
 	struct apus_dp_reader_config c;
 	int rc;
 
 	configure_reader(p, r, qos, &c);
+	if (kind->key)
+		c.guid = apus_guid_make(&p->prefix,
+					(struct apus_eid){kind->key << 8 | c.guid.bytes[15]});
 	apus_ctl_reader_limits(p, o, &c);
 	c.hides_keys = apus_ctl_security_hides_keys(p, o->topic, o->type);
 	if (sink) {
@@ -219,7 +223,7 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 
 	if (rc != 0)
 		return rc;
-	rc = make_dp_reader(p, r, o, qos, kind.sink);
+	rc = make_dp_reader(p, r, o, qos, &kind);
 	if (rc == 0)
 		rc = apus_ctl_add_key_filter(p, r, o->filter_expression, o->filter_parameters,
 					     o->filter_parameter_count, predicate);
@@ -229,6 +233,9 @@ static int build_reader(struct apus_participant *p, struct apus_reader *r,
 	}
 	r->dp->defers_acks = o->defers_acks;
 	r->dp->inbox.watch_list = kind.watch_list;
+	r->dp->inbox.takes_requests = kind.request_clock != NULL;
+	if (kind.request_clock)
+		r->dp->inbox.request_clock = *kind.request_clock;
 	r->dp->inbox.history.instances.keeps_idle =
 		kind.watch_list && r->dp->key_plan->leaf_count == 1;
 	apus_ctl_resume_set_up(r, o, &kind);

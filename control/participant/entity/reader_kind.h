@@ -6,6 +6,7 @@
 #ifndef APUS_CONTROL_PARTICIPANT_ENTITY_READER_KIND_H
 #define APUS_CONTROL_PARTICIPANT_ENTITY_READER_KIND_H
 
+#include "base/host_clock.h"
 #include "control/participant/core/participant.h"
 
 #include <apus/raw.h>
@@ -20,7 +21,9 @@ struct apus_ctl_sink {
 
 /** What a reader has beyond struct apus_reader_options. All zero: an ordinary reader. */
 struct apus_ctl_reader_kind {
-	bool is_of_service; /* it joins no multicast group */
+	bool is_of_service;                          /* it joins no multicast group */
+	const struct apus_host_clock *request_clock; /* not NULL: it drops expired requests */
+	uint32_t key;                                /* of its entity id; 0: the next one */
 	/* The steps set these. */
 	const struct apus_ctl_sink *sink;
 	const struct apus_dp_predicate *watch_list; /* as in struct apus_dp_inbox; borrowed */

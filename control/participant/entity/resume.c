@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The step that creates a reader that resumes; see reader_kind.h. */
 #include "base/error.h"
+#include "base/shared/stream_guid.h"
 #include "control/participant/durability/durability.h"
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/reader_kind.h"
@@ -36,6 +37,38 @@ static const char *lacks_for_resuming(const struct apus_reader_options *o)
 						     : NULL;
 }
 
+static int check_selection(const struct apus_reader_options *o)
+{
+	const struct apus_stream_range *range = o->range;
+
+	if (o->stores > APUS_STORES_MAX)
+		return apus_fail(APUS_EINVAL, "reader \"%s\": stores is %u, and can be %d at most",
+				 o->topic, o->stores, APUS_STORES_MAX);
+	if (!range)
+		return 0;
+	if (!range->stream || !*range->stream)
+		return apus_fail(APUS_EINVAL, "reader \"%s\": a range needs the name of its stream",
+				 o->topic);
+	if (range->first < 0 || range->last < 0 || (range->last && range->last < range->first) ||
+	    apus_seq_max(range->first, range->last) > APUS_STREAM_NUMBER_MAX)
+		return apus_fail(
+			APUS_EINVAL,
+			"reader \"%s\": %lld to %lld is no range of a stream; count from 1, and let the last number be no lower than the first",
+			o->topic, (long long)range->first, (long long)range->last);
+	return 0;
+}
+
+static void select_samples(struct apus_dp_resume *start, const struct apus_reader_options *o)
+{
+	if (o->confirmed_only)
+		apus_dp_start_confirm(start, o->stores ? o->stores : 1);
+	if (o->range) {
+		const struct apus_guid stream = apus_stream_guid(o->topic, o->range->stream);
+
+		apus_dp_start_limit(start, &stream, o->range->first, o->range->last);
+	}
+}
+
 int apus_ctl_reader_create_resuming(struct apus_participant *participant,
 				    const struct apus_reader_options *options,
 				    struct apus_ctl_reader_kind kind,
@@ -53,6 +86,8 @@ int apus_ctl_reader_create_resuming(struct apus_participant *participant,
 	if (!start)
 		return apus_ctl_reader_create(participant, options, kind, reader_out);
 	rc = apus_ctl_check_reader(participant, options, reader_out);
+	if (rc == 0)
+		rc = check_selection(options);
 	if (rc != 0)
 		return rc;
 	lack = lacks_for_resuming(options);
@@ -61,6 +96,7 @@ int apus_ctl_reader_create_resuming(struct apus_participant *participant,
 				 lack);
 	rc = apus_ctl_position_read(start, options->topic, &p);
 	if (rc == 0) {
+		select_samples(p, options);
 		apus_dp_start_request(p, &request);
 		all.group_data = apus_ctl_request_encode(&request, true, room);
 		o.data = &all;

@@ -12,6 +12,7 @@
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/endpoint.h"
 #include "control/participant/entity/event_queue.h"
+#include "control/participant/entity/event_queue.h"
 #include "control/participant/entity/writer_limits.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
@@ -338,6 +339,7 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 
 	apus_ctl_domain_listen_end(p, &writer->listening, &writer->deaf);
 	apus_ctl_domain_conditions_end(p, &writer->conditions);
+	apus_ctl_event_queue_remove_writer(writer);
 	is_lost = !dequeue(writer, linger_until);
 	apus_ctl_durability_await(p, writer);
 	if (disposes_on_delete(writer))

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'create.c',
+  'events.c',
+  'failures.c',
   'pending.c',
   'replier.c',
   'requester.c',

@@ -7,8 +7,6 @@
 
 #include <stdlib.h>
 
-#define PARKING_MIN_NS (10 * APUS_NS_PER_SEC)
-
 struct apus_replier {
 	struct apus_ctl_service service;
 };
@@ -121,7 +119,7 @@ static int address(struct apus_replier *replier, const struct apus_request_id *i
 	is_matched = apus_dp_replies_can_reach(w->dp, &options_out->related.guid);
 	if (!is_matched || !w->dp->service.parked)
 		w->dp->service.parking_ns =
-			timeout_ns > PARKING_MIN_NS ? timeout_ns : PARKING_MIN_NS;
+			timeout_ns > APUS_CTL_PARKING_NS ? timeout_ns : APUS_CTL_PARKING_NS;
 	apus_dp_worker_end_turn(w->worker);
 	if (!is_matched && has_gone(w->participant, id))
 		return apus_fail(APUS_ENOENT, "replier \"%s\": the requester has gone", w->topic);

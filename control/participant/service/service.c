@@ -6,6 +6,7 @@
 #include "control/participant/entity/create.h"
 #include "control/participant/entity/rules.h"
 #include "control/participant/entity/writer_limits.h"
+#include "dataplane/writer/service/requests.h"
 
 #include <stdio.h>
 
@@ -77,7 +78,8 @@ int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_particip
 {
 	struct apus_ctl_writer_purpose purpose = {.role = is_requester ? APUS_DP_WRITES_REQUESTS
 								       : APUS_DP_WRITES_REPLIES};
-	const struct apus_ctl_reader_kind kind = {.is_of_service = true};
+	const struct apus_host_clock clock = apus_host_clock_read();
+	struct apus_ctl_reader_kind kind = {.is_of_service = true};
 	struct endpoint in = {o.reader.topic, o.reader.qos}, out = {o.writer.topic, o.writer.qos};
 	int rc;
 
@@ -101,6 +103,14 @@ int apus_ctl_service_init(struct apus_ctl_service *service, struct apus_particip
 	rc = apus_ctl_writer_create(participant, &o.writer, purpose, &service->writer);
 	if (rc != 0)
 		return rc;
+	if (is_requester) {
+		apus_dp_writer_turn(service->writer);
+		service->writer->dp->service.clock = clock;
+		apus_dp_worker_end_turn(service->writer->worker);
+	} else {
+		kind.request_clock = &clock;
+		kind.key = service->writer->dp->eid.value >> 8 ^ APUS_DP_REPLIER_KEY_BIT;
+	}
 	rc = apus_ctl_reader_create_watching(participant, &o.reader, kind, &service->reader);
 	if (rc != 0)
 		apus_writer_destroy(service->writer);

@@ -7,6 +7,9 @@
 
 #include <apus/request.h>
 
+/** A replier keeps a reply at least so long for a reader that is not matched yet. */
+#define APUS_CTL_PARKING_NS (10 * APUS_NS_PER_SEC)
+
 struct apus_ctl_service {
 	struct apus_writer *writer;
 	struct apus_reader *reader;

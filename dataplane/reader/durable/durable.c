@@ -26,6 +26,7 @@ void apus_dp_durable_match(struct apus_dp_reader_state *s, const struct apus_dp_
 	d->is_stored = m->is_stored;
 	d->has_values = m->is_durable;
 	d->is_feed = m->is_feed;
+	d->store_id = m->store_id;
 	d->is_log = m->is_feed && r->durable.resumes;
 	d->is_stream = !m->is_feed && apus_guid_is_stream(&m->stream);
 	d->owes_values = r->durable.awaits_owner && !m->is_feed;

@@ -28,7 +28,7 @@ static void announce(struct apus_dp_resume *p, bool is_open)
 
 void apus_dp_resume_ask(struct apus_dp_resume *p, struct apus_mono now)
 {
-	if (!p->reader->durable.may_request || p->has_aged_out)
+	if (!p->reader->durable.may_request || p->has_aged_out || p->has_ended)
 		return;
 	p->request++;
 	p->opened_at = p->is_open ? p->opened_at : now;
@@ -79,9 +79,13 @@ uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p, bool only_answered
 
 enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p)
 {
-	if (p->is_caught_up && !apus_dp_resume_lacks(p, NULL))
+	const bool is_served = apus_dp_confirm_has_quorum(p, false);
+
+	if (p->has_ended)
+		return APUS_RESUME_ENDED;
+	if (p->is_caught_up && !apus_dp_resume_lacks(p, NULL) && (is_served || !p->stores))
 		return APUS_RESUME_LIVE;
-	return apus_dp_resume_feeds(p, false) ? APUS_RESUME_REPLAYING : APUS_RESUME_WAITING;
+	return is_served ? APUS_RESUME_REPLAYING : APUS_RESUME_WAITING;
 }
 
 /* ---- waiting -------------------------------------------------------------------------------- */
@@ -92,6 +96,10 @@ static bool can_fill(const struct apus_dp_reader_state *other, const struct apus
 	const struct apus_dp_merge_source *o = &other->durable.source;
 	const apus_seq end = s->durable.source.offered.seq;
 
+	/* A reader of confirmed samples takes no live change, and a feed that has voted is behind the hole. */
+	if (other->reader->durable.resume->stores &&
+	    (!other->durable.is_feed || apus_dp_confirm_reached(other, w) > w->last))
+		return false;
 	if (other->durable.is_log && !o->is_blocked)
 		return o->answered != other->reader->durable.resume->request;
 	if (other->durable.is_log && apus_guid_equal(&o->offered.guid, &w->guid))
@@ -116,7 +124,7 @@ bool apus_dp_resume_may_fill(const struct apus_dp_reader_state *s,
 	return false;
 }
 
-static bool block(struct apus_dp_reader_state *s, struct apus_mono now)
+bool apus_dp_resume_block(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	struct apus_dp_resume *p = s->reader->durable.resume;
 
@@ -139,14 +147,14 @@ bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_
 	if (!w->hole_since.ns && !feeds && !p->lacks_store)
 		p->opened_at = now;
 	w->hole_since = w->hole_since.ns ? w->hole_since : now;
-	if (apus_dp_resume_may_fill(s, w, now) ||
+	if (apus_dp_confirm_holds(s, w) || apus_dp_resume_may_fill(s, w, now) ||
 	    now.ns - since_ns < (is_loss ? DISCOVERY_NS : START_NS) ||
 	    (p->is_open && now.ns - p->opened_at.ns < (feeds ? START_NS : DISCOVERY_NS)))
-		return block(s, now);
+		return apus_dp_resume_block(s, now);
 	/* A slow reader may only now have reached such an answer in its feed. */
 	if (apus_mono_before(p->asked_at, w->hole_since) && apus_dp_resume_feeds(p, true)) {
 		apus_dp_resume_ask(p, now);
-		return block(s, now);
+		return apus_dp_resume_block(s, now);
 	}
 	p->lacks_store = !feeds;
 	APUS_DP_EACH_WRITER (other, s->reader)
@@ -162,7 +170,7 @@ bool apus_dp_resume_awaits_stores(struct apus_dp_reader_state *s, struct apus_mo
 		       answered = apus_dp_resume_feeds(p, true);
 
 	if (feeds == 0)
-		return now.ns - p->changed_at.ns < DISCOVERY_NS && block(s, now);
+		return now.ns - p->changed_at.ns < DISCOVERY_NS && apus_dp_resume_block(s, now);
 	/* A feed may in turn be waiting for this writer. */
 	APUS_DP_EACH_WRITER (feed, s->reader)
 		if (feed->durable.is_log && feed->durable.source.is_blocked &&
@@ -170,7 +178,7 @@ bool apus_dp_resume_awaits_stores(struct apus_dp_reader_state *s, struct apus_mo
 		    now.ns - p->asked_at.ns >= DISCOVERY_NS)
 			return false;
 	return answered < feeds && (!answered || now.ns - p->asked_at.ns < SILENCE_NS) &&
-	       block(s, now);
+	       apus_dp_resume_block(s, now);
 }
 
 /* ---- giving up ------------------------------------------------------------------------------ */
@@ -203,6 +211,7 @@ void apus_dp_resume_lose(struct apus_dp_resume *p, struct apus_dp_resume_writer 
 {
 	const apus_seq after = apus_seq_max(w->last, w->reported);
 
+	seq = p->end.seq ? apus_seq_min(seq, p->end.seq) : seq;
 	if (seq <= after)
 		return;
 	w->reported = seq;
@@ -252,6 +261,6 @@ void apus_dp_resume_review(struct apus_dp_resume *p, struct apus_mono now)
 		lose_ends(p);
 	if (apus_dp_resume_lacks(p, NULL) || now.ns - p->needed_at.ns < CALM_NS)
 		apus_dp_resume_retry_at(p, apus_mono_add(now, CALM_NS));
-	else if (feeds && p->is_caught_up && !p->is_deserted)
+	else if (feeds && p->is_caught_up && !p->is_deserted && !p->stores)
 		apus_dp_resume_close(p);
 }

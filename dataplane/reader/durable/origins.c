@@ -34,12 +34,18 @@ struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity, bool compares)
 	return NULL;
 }
 
+static void fini_origin(struct apus_dp_resume_writer *w)
+{
+	apus_ranges_fini(&w->ahead);
+	free(w->votes);
+}
+
 void apus_dp_resume_free(struct apus_dp_resume *p)
 {
 	if (!p)
 		return;
 	for (uint32_t i = 0; i < p->count; i++)
-		apus_ranges_fini(&p->writers[i].ahead);
+		fini_origin(&p->writers[i]);
 	free(p->writers);
 	free(p->index);
 	free(p);
@@ -126,7 +132,7 @@ static void forget_oldest(struct apus_dp_resume *p)
 		if (w->last && w->time_ns >= p->since_ns && w->time_ns < INT64_MAX)
 			p->since_ns = w->time_ns + 1;
 		p->forgotten_ns = apus_seq_max(p->forgotten_ns, w->time_ns);
-		apus_ranges_fini(&w->ahead);
+		fini_origin(w);
 	}
 	p->count = kept;
 	build_index(p);
@@ -320,8 +326,9 @@ void apus_dp_resume_compare(struct apus_dp_reader_state *s, const struct apus_dp
 	uint64_t *recent;
 	uint32_t hash;
 
-	/* A refused change comes again. */
-	if (!p || a->seq <= s->durable.source.offered_seq ||
+	/* A refused change comes again. A standby may reuse the number of a change that no store has confirmed. */
+	if (!p || p->stores || apus_dp_resume_excludes(p, &id.guid) ||
+	    a->seq <= s->durable.source.offered_seq ||
 	    a->payload_bytes > s->reader->config.payload_bytes_max)
 		return;
 	s->durable.source.offered_seq = a->seq;
@@ -335,7 +342,7 @@ void apus_dp_resume_compare(struct apus_dp_reader_state *s, const struct apus_dp
 	}
 	/* A lagging writer's copies are younger than the originals, but rarely younger than the newest. */
 	if (a->seq == 1 && id.seq <= apus_seq_max(w->last, w->highest - RECENT) &&
-	    a->source_time.ns > w->time_ns)
+	    a->source_time.ns > w->time_ns && (!p->end.seq || w->time_ns != INT64_MIN))
 		apus_warn(
 			"reader \"%s\": writer " APUS_GUID_FORMAT
 			" begins at number %lld, which is too old to compare and is dropped; if its samples are new, give them a new stream name",

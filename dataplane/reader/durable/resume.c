@@ -72,12 +72,23 @@ void apus_dp_resume_unmatch(struct apus_dp_reader_state *s, struct apus_mono now
 
 /* ---- progress ------------------------------------------------------------------------------- */
 
+/* The refused changes lie beyond the end, so their next offer is dropped. */
+static void end_range(struct apus_dp_resume *p, struct apus_dp_resume_writer *w)
+{
+	w->last = w->wanted = p->end.seq;
+	p->has_ended = p->is_caught_up = true;
+	apus_dp_resume_close(p);
+	apus_dp_resume_retry_at(p, apus_mono_now());
+}
+
 static void advance(struct apus_dp_resume *p, struct apus_dp_resume_writer *w, apus_seq seq,
 		    const struct apus_dp_arrival *a, struct apus_mono now)
 {
 	w->last = seq;
 	w->hole_since.ns = 0;
 	w->time_ns = apus_seq_max(w->time_ns, a->source_time.ns);
+	if (APUS_UNLIKELY(p->end.seq) && seq >= p->end.seq)
+		end_range(p, w);
 	if (!p->has_blocked)
 		return;
 	/* A source whose change no longer lies behind a hole offers it again at once. */
@@ -148,6 +159,8 @@ static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, 
 
 	if (tag == APUS_FEED_CAUGHT_UP && id.seq == p->request) {
 		s->durable.source.answered = p->request;
+		if (p->stores > 1 && !apus_dp_confirm_has_quorum(p, true))
+			return true;
 		if (!p->is_caught_up)
 			p->gap_since.ns = 0;
 		p->is_caught_up = p->was_caught_up = true;
@@ -156,9 +169,10 @@ static bool take_note(struct apus_dp_resume *p, struct apus_dp_reader_state *s, 
 		p->starts_anywhere = false;
 		apus_dp_resume_retry_at(p, now);
 	}
-	if (tag == APUS_FEED_LACKS && w && w->last == id.seq && !p->is_caught_up)
+	if (tag == APUS_FEED_LACKS && w && w->last == id.seq && !p->is_caught_up && !p->end.seq)
 		note_lack(p, s, w, id);
-	if (tag == APUS_FEED_RESTORED && id.seq > (w ? w->last : 0) && !p->is_caught_up)
+	if (tag == APUS_FEED_RESTORED && id.seq > (w ? w->last : 0) && !p->is_caught_up &&
+	    !apus_dp_resume_excludes(p, &id.guid))
 		report_gap(p, id,
 			   "the store was restored from a backup; start a store that has them");
 	if (tag == APUS_FEED_LACKS && apus_guid_equal(&id.guid, &(struct apus_guid){{0}}))
@@ -197,6 +211,8 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 	struct apus_dp_resume *p = s->reader->durable.resume;
 	struct apus_dp_merge_source *o = &s->durable.source;
 	const apus_seq seq = o->offered.seq;
+	enum apus_dp_admit_result result;
+	apus_seq reached;
 
 	if (tag == APUS_FEED_PROGRESS) {
 		apus_dp_resume_want(p, w, seq, now);
@@ -213,15 +229,17 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 	if (tag == APUS_FEED_REMOVED && !w->last && w->wanted > seq &&
 	    seq == apus_dp_catchup_horizon(s->reader, &w->guid))
 		w->last = seq;
-	if (tag == APUS_FEED_NEXT && seq > w->last + 1)
+	reached = tag == APUS_FEED_REMOVED ? w->last : apus_dp_confirm_reached(s, w);
+	if (tag == APUS_FEED_NEXT && seq > reached + 1)
 		w->missing = seq - 1;
 	if (tag != APUS_FEED_LATER && tag != APUS_FEED_STANDBY_LATER &&
-	    o->offered.seq > w->last + 1) {
+	    o->offered.seq > reached + 1) {
 		if (apus_dp_resume_waits(s, w, is_loss(s, w, tag), now))
 			return APUS_DP_REFUSED;
 		if (tag == APUS_FEED_REMOVED && seq > w->missing && is_loss(s, w, tag) &&
 		    s->reader->durable.resumes) {
 			p->has_aged_out = true;
+			p->first_left = (struct apus_sample_identity){w->guid, seq + 1};
 			apus_dp_resume_close(p);
 			apus_dp_reader_count_lost(p->reader, (uint64_t)(seq - w->last));
 			apus_warn(
@@ -234,7 +252,13 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 		else if (tag == APUS_FEED_REMOVED && s->reader->durable.resumes &&
 			 a->source_time.ns > s->reader->durable.created_at.ns)
 			apus_dp_doubts_report_unsent(s->reader, now);
+		w->last = seq - 1;
 	}
+	result = tag == APUS_FEED_REMOVED ? APUS_DP_STORED : apus_dp_confirm_screen(s, w, seq);
+	if (result == APUS_DP_REFUSED)
+		apus_dp_resume_block(s, now);
+	if (result != APUS_DP_STORED)
+		return result;
 	p->starts_anywhere &= tag == APUS_FEED_REMOVED;
 	w->last = seq - 1;
 	if (tag == APUS_FEED_NEXT || tag == APUS_FEED_LATER)
@@ -384,6 +408,10 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 
 	if (!p)
 		return APUS_DP_REFUSED;
+	if (APUS_UNLIKELY(p->stores) && !s->durable.is_feed) {
+		apus_dp_reader_assert_writer(s, now);
+		return APUS_DP_IGNORED;
+	}
 	note_offer(s, id, now);
 	if (tag == APUS_FEED_NEXT || tag == APUS_FEED_LATER)
 		s->durable.source.newest_ns =
@@ -392,7 +420,9 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 		p->is_deserted = false;
 		apus_dp_resume_retry_at(p, now);
 	}
-	if (p->has_aged_out || (s->durable.is_log && take_note(p, s, tag, id, now)))
+	if (p->has_aged_out || p->has_ended ||
+	    (s->durable.is_log && take_note(p, s, tag, id, now)) ||
+	    apus_dp_resume_excludes(p, &id.guid))
 		return APUS_DP_IGNORED;
 	w = apus_dp_resume_find(p, &id.guid);
 	if (id.seq <= (w ? w->last : 0))
@@ -406,7 +436,8 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 		result = screen_resuming(s, w, previous, id.seq, now);
 	else
 		result = screen_ordinary(s, w, id.seq, now);
-	if (result == APUS_DP_STORED && apus_ranges_has(&w->ahead, id.seq)) {
+	if (result == APUS_DP_STORED &&
+	    (apus_ranges_has(&w->ahead, id.seq) || (p->end.seq && id.seq > p->end.seq))) {
 		advance(p, w, id.seq, a, now);
 		return apus_dp_durable_drop(r);
 	}
@@ -427,7 +458,8 @@ enum apus_dp_admit_result apus_dp_resume_skip_range(struct apus_dp_reader_state 
 	const uint32_t tag = apus_dp_tag_of(a);
 	bool needs_others;
 
-	if (!p || p->has_aged_out || id.seq <= (w ? w->last : 0) || is_before_start(p, w, a))
+	if (!p || p->has_aged_out || p->has_ended || apus_dp_resume_excludes(p, &id.guid) ||
+	    id.seq <= (w ? w->last : 0) || is_before_start(p, w, a))
 		return APUS_DP_IGNORED;
 	w = w ? w : apus_dp_resume_find_or_add(p, &id.guid);
 	if (tag == APUS_FEED_MISSING && first <= w->last + 1)

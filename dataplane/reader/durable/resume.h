@@ -7,6 +7,7 @@
  *     resume.c   decides on each change
  *     holes.c    asks the stores, and decides how long a change waits behind a hole
  *     origins.c  has the table, and compares the copies of a stream's changes
+ *     confirm.c  counts the stores that have a change, for a reader of confirmed samples
  *
  * A change waits in its sender's history: the reader refuses it, and has it offered again later.
  *
@@ -22,6 +23,7 @@
 #include <apus/resume.h>
 
 #include "base/shared/ranges.h"
+#include "dataplane/core/store_set.h"
 #include "dataplane/reader/durable/durable.h"
 
 /** A table has room for so many origins from the start if the reader resumes, or has KEEP_ALL and declared limits. */
@@ -42,6 +44,13 @@ static inline apus_seq apus_dp_highest_of(const struct apus_dp_few_ranges *few)
 	return few->count ? few->at[few->count - 1].last : 0;
 }
 
+/** A store has an origin's changes up to `seq`; see confirm.c. */
+struct apus_dp_vote {
+	apus_seq seq;
+	uint64_t match_id; /* of its feed */
+	uint32_t slot;
+};
+
 /** An origin. A merged one is delivered in order, and its holes are reported, so one range ends at `last`. */
 struct apus_dp_resume_writer {
 	struct apus_guid guid;
@@ -52,7 +61,8 @@ struct apus_dp_resume_writer {
 	apus_seq missing;  /* the end of a hole in a store, which retention does not explain */
 	apus_seq skipped;  /* the highest that did not enter the history */
 	apus_seq taken;    /* scratch of apus_dp_resume_visit_taken() */
-	struct apus_ranges ahead; /* what the reader's position has beyond its first range */
+	struct apus_ranges ahead;   /* what the reader's position has beyond its first range */
+	struct apus_dp_vote *votes; /* APUS_STORES_MAX of them, or NULL */
 	/* catchup.c keeps these in place of `last`: what no store need send, and what else is no new loss. */
 	struct apus_dp_few_ranges had, excused;
 	apus_seq removed;  /* the reader has begun behind this number; see horizon.c */
@@ -87,6 +97,12 @@ struct apus_dp_resume {
 	bool has_restarted;     /* or in a later run only what was written */
 	int64_t first_start_ns; /* before this wall time */
 	bool has_aged_out;
+	bool has_ended; /* it has passed `end` */
+	uint32_t
+		stores; /* that must have a change before it is admitted; 0: live changes count too */
+	struct apus_sample_identity
+		end; /* the only origin that it reads, and the last number; seq 0: all */
+	struct apus_sample_identity first_left; /* of the origin that has aged out */
 	bool lacks_store; /* no store came for the last hole, so the next does not wait for one */
 	bool is_deserted; /* a stream's writer has left, and no writer has offered a change since */
 	bool has_blocked; /* some source may be blocked */
@@ -111,6 +127,13 @@ struct apus_dp_resume {
 	uint32_t *index; /* by hash, of twice the capacity: a place in `writers` plus 1; 0: free */
 	uint64_t recent[]; /* origins.c */
 };
+
+/** True for an origin that a reader of one stream leaves out. */
+static inline bool apus_dp_resume_excludes(const struct apus_dp_resume *p,
+					   const struct apus_guid *origin)
+{
+	return p->end.seq && !apus_guid_equal(origin, &p->end.guid);
+}
 
 /** True if the room in the reader's history is to limit what this writer sends. */
 static inline bool apus_dp_room_limits(const struct apus_dp_reader_state *s)
@@ -161,6 +184,8 @@ uint32_t apus_dp_resume_feeds(const struct apus_dp_resume *p, bool only_answered
 /** True if another source may yet fill the hole in front of what `s` has offered. */
 bool apus_dp_resume_may_fill(const struct apus_dp_reader_state *s,
 			     const struct apus_dp_resume_writer *w, struct apus_mono now);
+/** Has the change that a source has offered wait. Returns true. */
+bool apus_dp_resume_block(struct apus_dp_reader_state *s, struct apus_mono now);
 /** True while that change is to wait. is_loss: the hole would count as one. */
 bool apus_dp_resume_waits(struct apus_dp_reader_state *s, struct apus_dp_resume_writer *w,
 			  bool is_loss, struct apus_mono now);
@@ -173,6 +198,20 @@ void apus_dp_resume_lose(struct apus_dp_resume *p, struct apus_dp_resume_writer 
 void apus_dp_durable_report(struct apus_dp_reader *r, struct apus_dp_resume_writer *w,
 			    struct apus_range range, int64_t count, uint32_t tag);
 enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p);
+
+/* ---- confirm.c ---- */
+
+/** The number of an origin up to which a feed has left no hole. */
+apus_seq apus_dp_confirm_reached(const struct apus_dp_reader_state *feed,
+				 const struct apus_dp_resume_writer *w);
+/** Takes a feed's next change. Returns APUS_DP_STORED if enough stores have it, and APUS_DP_REFUSED without memory. */
+enum apus_dp_admit_result apus_dp_confirm_screen(struct apus_dp_reader_state *feed,
+						 struct apus_dp_resume_writer *w, apus_seq seq);
+/** True if as many stores serve the reader as it needs. */
+bool apus_dp_confirm_has_quorum(const struct apus_dp_resume *p, bool only_answered);
+/** True if the hole in front of a feed's offer may yet be confirmed, however long that takes. */
+bool apus_dp_confirm_holds(const struct apus_dp_reader_state *feed,
+			   const struct apus_dp_resume_writer *w);
 
 /* ---- resume.c ---- */
 

@@ -70,6 +70,7 @@ struct apus_dp_durable_match {
 	bool is_unfinished; /* the end of this feed's round has yet to come */
 	bool has_broken;    /* this feed has ended with samples on their way */
 	bool is_spare;      /* another store has served the reader beside this feed */
+	uint32_t store_id;  /* of a feed; see apus_dp_stores */
 	apus_seq shed;      /* the highest number that this writer has left to its stores */
 	apus_seq known;     /* the highest number that the reader had of it before this match */
 	struct apus_range

@@ -212,6 +212,22 @@ static APUS_NOINLINE void infer_heartbeat(struct apus_dp_reader_state *s, apus_s
 	apus_dp_reader_keep_asking(s, now);
 }
 
+/* The deadline of a request by this host's clock; see wire/rtps/deadline.h. */
+static APUS_NOINLINE int64_t deadline_of(const struct apus_dp_reader *r, const uint8_t *parameter)
+{
+	const struct apus_wire_deadline deadline = apus_wire_deadline_get(parameter);
+	const struct apus_host_clock *clock = &r->inbox.request_clock;
+
+	if (clock->id && deadline.clock == clock->id)
+		return deadline.at_ns;
+	/* A clock that is being slewed runs up to a twelfth faster or slower. */
+	return apus_mono_add(
+		       apus_mono_add((struct apus_mono){apus_mono_now().ns - clock->offset_ns},
+				     apus_seq_max(deadline.left_ns, 0)),
+		       apus_seq_max(deadline.left_ns, 0) / 4)
+		.ns;
+}
+
 /* Describes what the samples of a DATA or a run share. `run` may then point to `marks`. */
 static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
 					const struct apus_wire_data *data,
@@ -227,6 +243,8 @@ static APUS_ALWAYS_INLINE void describe(const struct apus_dp_reader_state *s,
 			  data->qos.group_seq | data->qos.has_related)) {
 		*marks = (struct apus_dp_marks){0};
 		apus_dp_marks_read(&data->qos, marks);
+		if (data->qos.deadline && !marks->coherent_seq)
+			marks->deadline_ns = deadline_of(s->reader, data->qos.deadline);
 		run->marks = marks;
 		run->marks_seq = data->seq;
 	}

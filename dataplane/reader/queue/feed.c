@@ -251,3 +251,18 @@ int apus_dp_events_swap(struct apus_event_queue *q)
 		feed_pending(q, apus_quick_mono(&q->worker->clock));
 	return count;
 }
+
+int apus_dp_events_drop_expired(struct apus_event_queue *q, int count)
+{
+	const struct apus_mono now = apus_mono_now();
+	struct apus_event *events = q->lent->events;
+	int kept = 0;
+
+	for (int i = 0; i < count; i++)
+		if (events[i].kind != APUS_EVENT_REQUEST ||
+		    apus_mono_before(
+			    now,
+			    ((const struct apus_dp_request_detail *)events[i].request)->deadline))
+			events[kept++] = events[i];
+	return kept;
+}

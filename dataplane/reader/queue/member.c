@@ -41,6 +41,8 @@ static void feed(struct apus_dp_source *source, struct apus_mono now)
 		apus_dp_reader_ask_again(r, 0, now);
 	if (m->unreported || m->lost)
 		apus_dp_source_wake(source);
+	if (m->service && m->service->feed)
+		m->service->feed(m, now);
 }
 
 static void free_member(struct apus_dp_member *m)
@@ -95,6 +97,7 @@ struct apus_dp_member *apus_dp_member_create(struct apus_event_queue *q, struct 
 		return nullptr;
 	m->source = (struct apus_dp_source){q, config->user, config->handle, feed};
 	m->reader = r;
+	m->service = config->service;
 	m->type = r->config.type;
 	m->fixed = apus_wire_fixed_of(m->type, APUS_XCDR1);
 	m->codecs[0] = apus_wire_codec(m->type, m->type->ops_xcdr1);

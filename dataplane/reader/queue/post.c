@@ -127,7 +127,39 @@ static struct apus_event *append(const struct apus_dp_queued *c, enum apus_event
 	return e;
 }
 
-static void append_all(const struct apus_dp_queued *c, const void *value)
+/* What a service makes of a sample. */
+struct conversion {
+	uint32_t kind;
+	const void *detail;
+};
+
+static struct conversion convert(const struct apus_dp_queued *c, bool is_value)
+{
+	struct apus_event_queue *q = c->member->source.queue;
+	const struct conversion result = {c->member->service->convert(c, is_value, q->free),
+					  q->free};
+
+	q->free += result.kind == APUS_DP_NO_EVENT ? 0 : APUS_DP_DETAIL_BYTES;
+	q->has_deadlines |= c->deadline.ns != INT64_MAX;
+	return result;
+}
+
+static void append_converted(const struct apus_dp_queued *c, const void *value,
+			     struct conversion as)
+{
+	struct apus_event *e = append(c, APUS_EVENT_SAMPLE);
+
+	e->kind = as.kind;
+	e->value = value;
+	if (as.kind == APUS_EVENT_REQUEST) {
+		e->request = as.detail;
+	} else {
+		e->result = as.detail;
+		e->seq = e->result->seq;
+	}
+}
+
+static void append_all(const struct apus_dp_queued *c, const void *value, struct conversion as)
 {
 	struct apus_event_queue *q = c->member->source.queue;
 
@@ -135,7 +167,9 @@ static void append_all(const struct apus_dp_queued *c, const void *value)
 		append(c, APUS_EVENT_WRITER_MATCHED);
 	if (c->lost)
 		append(c, APUS_EVENT_LOST)->lost_count = c->lost;
-	if (c->kinds & KIND(SAMPLE)) {
+	if (as.kind != APUS_DP_NO_EVENT)
+		append_converted(c, value, as);
+	if (c->kinds & KIND(SAMPLE) && !c->member->service) {
 		struct apus_event *e = append(c, APUS_EVENT_SAMPLE);
 
 		e->value = value;
@@ -157,16 +191,19 @@ enum outcome { NO_ROOM, EMITTED, EMITTED_LARGE };
 /* Puts the events of a change into the filling half, and releases its slot. */
 static enum outcome emit(struct apus_dp_queued *c, bool may_be_large)
 {
-	/* A change has up to five events, two pins, and a related identity. */
-	constexpr size_t spare_bytes = 32;
+	/* A change has up to five events, two pins, and a related identity or another detail. */
+	constexpr size_t spare_bytes = APUS_DP_DETAIL_BYTES;
 	struct apus_dp_member *m = c->member;
 	struct apus_event_queue *q = m->source.queue;
 	const size_t free_bytes = apus_dp_events_free_bytes(q);
+	const bool is_of_service = m->service && c->kinds & KIND(SAMPLE);
+	struct conversion as = {APUS_DP_NO_EVENT};
 	struct value v = {};
 	bool is_large = false;
 
 	if (apus_dp_events_room(q) < 5 || q->pin_count + 2 > APUS_DP_HALF_EVENTS ||
-	    free_bytes < spare_bytes)
+	    free_bytes < spare_bytes ||
+	    (is_of_service && m->service->is_early && m->service->is_early(c)))
 		return NO_ROOM;
 	if (c->slot) {
 		v = decode(c, q->free, free_bytes - spare_bytes);
@@ -183,9 +220,11 @@ static enum outcome emit(struct apus_dp_queued *c, bool may_be_large)
 			q->free += v.used_bytes;
 		if (v.needs_slot)
 			pin(m, c->slot);
+		if (is_of_service)
+			as = convert(c, v.at);
 		apus_dp_slot_release(m->reader, c->slot);
 	}
-	append_all(c, v.at);
+	append_all(c, v.at, as);
 	if (c->kinds & CHANGES)
 		apus_dp_member_add(m, 1);
 	return is_large ? EMITTED_LARGE : EMITTED;
@@ -331,6 +370,7 @@ static void post_change(struct apus_dp_queued *c, const struct apus_dp_record *r
 	if (marks && marks->related_seq && !apus_wire_is_original(marks->related_seq))
 		c->related =
 			(struct apus_sample_identity){marks->related_writer, marks->related_seq};
+	c->deadline = apus_dp_inbox_deadline(&c->member->reader->inbox, marks);
 	c->source_time = record->source_time;
 	c->received = record->reception_time;
 	c->kinds |= (has_data ? KIND(SAMPLE) : 0) |

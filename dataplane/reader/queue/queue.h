@@ -21,6 +21,7 @@
 #define APUS_DATAPLANE_READER_QUEUE_H
 
 #include <apus/event_queue.h>
+#include <apus/request.h>
 #include <apus/status.h>
 
 #include "dataplane/core/context.h"
@@ -58,8 +59,32 @@ struct apus_dp_queued {
 	struct apus_sample_identity identity, related;
 	struct apus_wall source_time;
 	struct apus_mono received;
+	struct apus_mono deadline; /* of a request; INT64_MAX: none */
 	uint64_t lost;
 	uint32_t kinds; /* a bit for each enum apus_event_kind */
+};
+
+/** The room for what an event points to beside its value. */
+#define APUS_DP_DETAIL_BYTES 64
+#define APUS_DP_NO_EVENT     UINT32_MAX
+
+/** What the event of a request points to. */
+struct apus_dp_request_detail {
+	struct apus_request_id id;
+	struct apus_mono deadline;
+};
+
+static_assert(sizeof(struct apus_dp_request_detail) <= APUS_DP_DETAIL_BYTES &&
+	      sizeof(struct apus_request_result) <= APUS_DP_DETAIL_BYTES);
+
+/** How the samples of a requester's or a replier's reader become events. Only `convert` must be set. */
+struct apus_dp_service_events {
+	/* True if a sample has to wait in the backlog for a moment. */
+	bool (*is_early)(const struct apus_dp_queued *c);
+	/* Returns the kind of a sample's event and fills in its detail, or returns APUS_DP_NO_EVENT. */
+	uint32_t (*convert)(const struct apus_dp_queued *c, bool is_value, void *detail_out);
+	/* Ends the member's own feed. */
+	void (*feed)(struct apus_dp_member *m, struct apus_mono now);
 };
 
 /** A reader in a queue. What each sample needs comes first. */
@@ -75,6 +100,7 @@ struct apus_dp_member {
 	const struct apus_type *type;
 
 	struct apus_dp_reader *reader;
+	const struct apus_dp_service_events *service; /* NULL: an ordinary reader */
 	uint32_t backlog_count;
 	uint32_t pins; /* of the halves, on its slots and on `large` */
 	struct apus_dp_free_list nodes;
@@ -113,6 +139,7 @@ struct apus_event_queue {
 	struct apus_dp_source *pending;
 	uint32_t pin_count, lent_pin_count;
 	uint32_t fork_count;
+	bool has_deadlines;         /* it has had a request with one */
 	struct apus_mono tried_at;  /* the latest take; 0: the application waits */
 	struct apus_mono polled_at; /* the worker's, at the end of that take */
 	struct apus_dp_member
@@ -269,6 +296,8 @@ void apus_dp_pin_release(const struct apus_dp_pin *pin);
 void apus_dp_events_unpin(struct apus_event_queue *q);
 /** Lends the filling half, which has events, and returns their number. */
 int apus_dp_events_swap(struct apus_event_queue *q);
+/** Removes the expired requests from the `count` events of the lent half. Returns how many are left. */
+int apus_dp_events_drop_expired(struct apus_event_queue *q, int count);
 /** The application is about to sleep: the worker watches the members' logs again. */
 void apus_dp_events_end_taking(struct apus_event_queue *q);
 
@@ -284,6 +313,7 @@ struct apus_dp_member_config {
 	uint32_t quota;
 	uint32_t arena_bytes;             /* for what a value holds by pointer */
 	struct apus_budget *arena_budget; /* not NULL: that follows use */
+	const struct apus_dp_service_events *service;
 };
 
 /** Creates the empty halves. Needs no lock. Returns 0 or APUS_ENOMEM. */

@@ -121,8 +121,8 @@ bool apus_dp_reader_has(struct apus_dp_reader *reader, const struct apus_select 
 	struct apus_dp_walk walk;
 	struct selection s;
 
-	if (reader->config.sink)
-		return false;
+	if (reader->config.sink || reader->events.is_alerted)
+		return reader->events.is_alerted;
 	catch_up(reader, now);
 	select_of(reader, select, query, &s);
 	if (apus_dp_inbox_is_sweeping(&reader->inbox))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The DATA and DATA_FRAG submessages of the changes in a history. */
 #include "dataplane/writer/send/sender.h"
+#include "dataplane/writer/service/requests.h"
 
 /* Sending so much takes far longer than the two system calls of apus_dp_worker_mute(). */
 #define LONG_SEND_BYTES (256 << 10)
@@ -27,6 +28,8 @@ inline_qos_of(struct apus_dp_writer *w, uint32_t slot, const struct apus_dp_writ
 		qos.qos_list = w->readers.inline_list;
 		qos.qos_list_bytes = w->readers.inline_bytes;
 	}
+	if (w->config.role == APUS_DP_WRITES_REQUESTS)
+		apus_dp_requests_add_deadline(w, e, target, &qos);
 	if (info) {
 		qos.filter_info = info;
 		qos.filter_info_bytes = apus_dp_writer_filter_info(w, slot, target->states,

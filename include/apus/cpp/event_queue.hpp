@@ -3,6 +3,7 @@
 #ifndef APUS_CPP_EVENT_QUEUE_HPP
 #define APUS_CPP_EVENT_QUEUE_HPP
 
+#include <apus/cpp/request.hpp>
 #include <apus/cpp/waitset.hpp>
 #include <apus/event_queue.h>
 
@@ -31,6 +32,23 @@ public:
 	{
 		return kind() == APUS_EVENT_LOST ? native_->lost_count : 0;
 	}
+	/** NULL unless the kind is APUS_EVENT_REQUEST. */
+	const apus_request_id *request_id() const noexcept
+	{
+		return kind() == APUS_EVENT_REQUEST ? native_->request : nullptr;
+	}
+	/** NULL unless the kind is APUS_EVENT_REPLY or APUS_EVENT_REQUEST_FAILED. */
+	const apus_request_result *result() const noexcept
+	{
+		return kind() == APUS_EVENT_REPLY || kind() == APUS_EVENT_REQUEST_FAILED
+			       ? native_->result
+			       : nullptr;
+	}
+	/** 0 unless the kind is APUS_EVENT_STORED; negative for an error of apus_writer_commit_point(). */
+	int64_t commit_point() const noexcept
+	{
+		return kind() == APUS_EVENT_STORED ? native_->seq : 0;
+	}
 	template <class Source> bool is_from(const Source &source) const noexcept
 	{
 		return native_->source == source.native();
@@ -50,9 +68,29 @@ public:
 	{
 		const bool is_end =
 			kind() == APUS_EVENT_DISPOSED || kind() == APUS_EVENT_UNREGISTERED;
-		const void *value = is_end ? native_->key : native_->value;
 
-		if (!value || !is_from(reader))
+		return copy(!is_from(reader) ? nullptr
+			    : is_end         ? native_->key
+					     : native_->value,
+			    value_out);
+	}
+	/** The same for a reply. */
+	template <class Request, class Reply>
+	Status get(const Requester<Request, Reply> &requester, Reply &reply_out) const noexcept
+	{
+		return copy(is_from(requester) ? native_->value : nullptr, reply_out);
+	}
+	/** The same for a request. */
+	template <class Request, class Reply>
+	Status get(const Replier<Request, Reply> &replier, Request &request_out) const noexcept
+	{
+		return copy(is_from(replier) ? native_->value : nullptr, request_out);
+	}
+
+private:
+	template <class T> static Status copy(const void *value, T &value_out) noexcept
+	{
+		if (!value)
 			return Status(APUS_ENOENT);
 		if constexpr (detail::is_converted<T>)
 			return Status(detail::assign(value_out,
@@ -63,7 +101,6 @@ public:
 		return Status(0);
 	}
 
-private:
 	const apus_event *native_;
 };
 
@@ -136,6 +173,24 @@ public:
 	template <class T> Result<> add(const ReaderView<T> &reader, void *user = nullptr) const
 	{
 		return detail::result_of(apus_event_queue_add(native(), reader.native(), user));
+	}
+	template <class Request, class Reply>
+	Result<> add(const Requester<Request, Reply> &requester, void *user = nullptr) const
+	{
+		return detail::result_of(
+			apus_event_queue_add_requester(native(), requester.native(), user));
+	}
+	template <class Request, class Reply>
+	Result<> add(const Replier<Request, Reply> &replier, void *user = nullptr) const
+	{
+		return detail::result_of(
+			apus_event_queue_add_replier(native(), replier.native(), user));
+	}
+	/** For the events of its commit point. */
+	template <class T> Result<> add(const WriterView<T> &writer, void *user = nullptr) const
+	{
+		return detail::result_of(
+			apus_event_queue_add_writer(native(), writer.native(), user));
 	}
 	[[nodiscard]] Events take() const noexcept { return Events(native()); }
 	Status wait(Duration timeout = forever) const noexcept

@@ -279,6 +279,9 @@ struct ReaderOptions {
 	const Keys *watch = nullptr;
 	const char *watch_member = nullptr;
 	const apus_start *resume = nullptr;
+	const apus_stream_range *range = nullptr;
+	bool confirmed_only = false;
+	uint32_t stores = 0;
 };
 
 namespace detail

@@ -210,6 +210,8 @@ public:
 			return Error(state);
 		return static_cast<apus_resume_state>(state);
 	}
+	/** As apus_reader_first_left(). */
+	int64_t first_left() const noexcept { return apus_reader_first_left(native()); }
 
 private:
 	template <uint32_t N, bool is_take>
@@ -304,6 +306,9 @@ public:
 		native.ignores_own = options.ignores_own;
 		native.never_blocks = options.never_blocks;
 		native.resume = options.resume;
+		native.range = options.range;
+		native.confirmed_only = options.confirmed_only;
+		native.stores = options.stores;
 		native.watch = options.watch ? &watch : nullptr;
 		native.filter_name = options.filter_name;
 		native.filter_class = options.filter_class;

@@ -8,6 +8,7 @@
 #include <apus/request.h>
 
 #include <optional>
+#include <vector>
 
 namespace apus
 {
@@ -26,6 +27,20 @@ public:
 
 private:
 	int64_t seq_;
+};
+
+/** As struct apus_request_options. */
+struct RequestOptions {
+	Duration timeout = forever;
+	std::optional<apus_guid> replier = {};
+	void *user = nullptr;
+
+	/** The struct is valid as long as this object. */
+	apus_request_options native() const noexcept
+	{
+		return {sizeof(apus_request_options), timeout.ns() > 0 ? timeout.ns() : 1,
+			replier ? &*replier : nullptr, user};
+	}
 };
 
 /** Builds struct apus_service_options. Pass it wherever a call takes that struct. */
@@ -145,12 +160,31 @@ public:
 	{
 		return Status(apus_requester_wait_replier(native(), timeout.ns()));
 	}
+	/** As apus_requester_repliers(). */
+	std::vector<apus_guid> repliers() const
+	{
+		for (std::vector<apus_guid> all;;) {
+			const int count = apus_requester_repliers(
+				native(), all.data(), static_cast<uint32_t>(all.size()));
+			const bool fits = count <= static_cast<int>(all.size());
+
+			all.resize(static_cast<size_t>(count > 0 ? count : 0));
+			if (fits)
+				return all;
+		}
+	}
 	/** Waits for a replier, sends the request and waits for its reply. */
 	Status call(const Request &request, Reply &reply_out, Duration timeout) const noexcept
 	{
+		return call_with(request, reply_out, RequestOptions{timeout});
+	}
+	Status call_with(const Request &request, Reply &reply_out,
+			 const RequestOptions &options) const noexcept
+	{
+		const apus_request_options terms = options.native();
 		const Status result(detail::with_native(request, [&](const void *in) {
 			return detail::into_value(reply_out, [&](void *out) {
-				return apus_requester_call(native(), in, out, timeout.ns());
+				return apus_requester_call_with(native(), in, out, &terms);
 			});
 		}));
 
@@ -158,10 +192,12 @@ public:
 			detail::log_failure(result.code(), "call() has failed", writer().topic());
 		return result;
 	}
-	RequestStatus send(const Request &request) const noexcept
+	RequestStatus send(const Request &request,
+			   const RequestOptions &options = {}) const noexcept
 	{
+		const apus_request_options terms = options.native();
 		const RequestStatus sent(detail::with_native(request, [&](const void *in) {
-			return apus_requester_send(native(), in);
+			return apus_requester_send_with(native(), in, &terms);
 		}));
 
 		if (!sent)
@@ -174,6 +210,20 @@ public:
 		return RequestStatus(detail::into_value(reply_out, [&](void *out) {
 			return apus_requester_receive(native(), seq, out, timeout.ns());
 		}));
+	}
+	/** As apus_requester_next(). `reply_out` is set only if `result_out.code` is 0. */
+	Status next(int64_t seq, Reply &reply_out, apus_request_result &result_out,
+		    Duration timeout) const noexcept
+	{
+		int waited = APUS_ENOMEM;
+		const int code = detail::into_value(reply_out, [&](void *out) {
+			waited = apus_requester_next(native(), seq, out, &result_out, timeout.ns());
+			return waited ? waited : result_out.code;
+		});
+
+		if (waited == 0)
+			result_out.code = code;
+		return Status(waited);
 	}
 	Status cancel(int64_t seq) const noexcept
 	{

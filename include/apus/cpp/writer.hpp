@@ -171,6 +171,15 @@ public:
 	{
 		return Status(apus_writer_wait_stored(native(), timeout.ns()));
 	}
+	/** As apus_writer_commit_point(). */
+	Result<int64_t> commit_point() const
+	{
+		const int64_t number = apus_writer_commit_point(native());
+
+		if (number < 0)
+			return Error(static_cast<int>(number));
+		return number;
+	}
 	/** For a writer with WriterOptions::stream; see <apus/stream.h>. */
 	[[nodiscard]] Status set_next_number(int64_t number) const noexcept
 	{

@@ -245,7 +245,8 @@ static void late_and_repeated_replies_are_discarded(void **)
 	rp = make_replier(&p, service);
 	assert_int_equal(apus_replier_receive(rp, &tick, &id, 0), APUS_ETIMEDOUT);
 	assert_int_equal(apus_requester_wait_replier(rq, PATIENT), 0);
-	assert_int_equal(apus_requester_call(rq, &(struct tick){0}, &tick, MSEC), APUS_ETIMEDOUT);
+	assert_int_equal(apus_requester_send(rq, &(struct tick){0}), 1);
+	assert_int_equal(apus_requester_cancel(rq, 1), 0);
 	assert_int_equal(serve_one(rp), 0);
 
 	assert_int_equal(apus_requester_send(rq, &(struct tick){0}), 2);

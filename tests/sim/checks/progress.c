@@ -173,8 +173,8 @@ void check_call(const struct item *client, int64_t begun_ns, int result)
 	const struct item *service = client->parent;
 	enum check which = STALLS;
 
-	if (result == 0 ||
-	    !check(CALLS, result == APUS_ETIMEDOUT, client, "%s", apus_last_error(result)))
+	if (result == 0 || !check(CALLS, result == APUS_ETIMEDOUT || result == APUS_ELOST, client,
+				  "%s", apus_last_error(result)))
 		return;
 	if (begun_ns <= disturbed_until(client, service) || !survives(service))
 		return;

@@ -83,6 +83,8 @@ static void *run_store(void *actor)
 	while (!store->database.failed) {
 		const int64_t due_ns = store_poll(store);
 
+		if (model.is_confirmed)
+			ledger_commit(a);
 		await_tap(store->tap, due_ns);
 		sim_spend(draw(2 * MS)); /* a sync */
 	}
@@ -148,6 +150,20 @@ static bool confirm(const struct actor *a, struct apus_writer *w, int first, int
 	return rc == 0;
 }
 
+/* `offset` turns the writer's numbers into orders. A KEEP_LAST writer may replace an order before a store has it. */
+static void follow_commit_point(const struct actor *a, struct apus_writer *w, int first, int offset)
+{
+	const int64_t point = apus_writer_commit_point(w);
+
+	if (point == APUS_ELOST || point == 0 || model.keeps_last)
+		return;
+	must(a, point);
+	if (point + offset < first)
+		return;
+	ledger_check_stored(a, (int)point + offset, model.quorum);
+	ledger_confirm(first, (int)point + offset);
+}
+
 /* Each day has a writer of its own. Releases of the type and the QoS come, and are rolled back. */
 static struct apus_writer *open_day(const struct actor *a, struct apus_participant *p, int day)
 {
@@ -186,6 +202,9 @@ static void write_day(const struct actor *a, struct apus_writer *w, int first, i
 		/* Orders come in bursts of three. */
 		pause_for(OPENING_NS + (order - 1) / 3 * ORDER_NS * 3 + a->lag_ns - now());
 		write_order(a, w, order);
+		if (model.is_confirmed)
+			follow_commit_point(a, w, first,
+					    model.is_stream ? last - model.day_orders : first - 1);
 		if (order % 3 == 0)
 			confirm(a, w, first, order, 20 * MS);
 	}
@@ -226,6 +245,14 @@ static void note_doubts(const struct apus_stat *stat, void *actor)
 		((struct actor *)actor)->has_doubts = true;
 }
 
+/* How many stores must confirm what a reader gets. The audit leaves only one. */
+static int confirming_stores(const struct actor *a)
+{
+	if (!model.is_confirmed || a->role != RESUMER)
+		return 0;
+	return model.audits ? 1 : model.quorum;
+}
+
 /* The order and the position behind it are saved in one step, which no kill can split. */
 static void take_all(struct actor *a, struct apus_reader *r)
 {
@@ -254,6 +281,8 @@ static void take_all(struct actor *a, struct apus_reader *r)
 			a->values[*sample.color - 'A'] = sample.x;
 		}
 		memcpy(a->position, position, sizeof(position));
+		if (info.valid_data && confirming_stores(a))
+			ledger_check_stored(a, sample.x, confirming_stores(a));
 		if (info.valid_data)
 			ledger_deliver(a, sample.x);
 		if ((a->has_swapped || model.keeps_last) && !a->has_reported_late)
@@ -277,7 +306,9 @@ static void *run_reader(void *actor)
 		.qos = &qos,
 		.filter_expression = model.is_filtered && a->role != VIEWER ? "y <> 1" : NULL,
 		.last_value = a->role == VIEWER,
-		.resume = a->role == RESUMER ? &start : NULL};
+		.resume = a->role == RESUMER ? &start : NULL,
+		.confirmed_only = confirming_stores(a) > 0,
+		.stores = (uint32_t)confirming_stores(a)};
 	const bool is_slow = draw(4) == 0;
 	struct apus_reader *r;
 

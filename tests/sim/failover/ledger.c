@@ -116,6 +116,24 @@ static int64_t stored_orders(const struct actor *store)
 	return orders;
 }
 
+void ledger_commit(struct actor *store)
+{
+	store->committed |= stored_orders(store);
+}
+
+void ledger_check_stored(const struct actor *a, int order, int stores)
+{
+	int count = 0;
+
+	for (struct actor *store = model.actors; store->role == STORE; store++) {
+		ledger_commit(store);
+		count += (int)(store->committed >> order & 1);
+	}
+	if (count < stores)
+		fail(a, "takes order %d for confirmed, but %d of %d stores have it", order, count,
+		     stores);
+}
+
 /* True if damage may have taken the only copy. */
 static bool is_destroyed(int order)
 {

@@ -225,9 +225,12 @@ int main(int argc, char **argv)
 		       last = *end == '-' ? strtoull(end + 1, &end, 10) : first;
 	int failed = 0;
 
-	model.is_verbose = argc == 3 && strcmp(argv[2], "--log") == 0;
-	if (!first || last < first || *end || argc > 2 + model.is_verbose)
-		die("usage: %s SEED[-LAST] [--log]", argv[0]);
+	for (int i = 2; i < argc; i++) {
+		model.is_verbose |= strcmp(argv[i], "--log") == 0;
+		model.is_confirmed |= strcmp(argv[i], "--confirmed") == 0;
+	}
+	if (!first || last < first || *end || argc > 2 + model.is_verbose + model.is_confirmed)
+		die("usage: %s SEED[-LAST] [--confirmed] [--log]", argv[0]);
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	model.directory = mkdtemp(directory);
 	totals = mmap(NULL, sizeof(*totals), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1,
@@ -237,7 +240,8 @@ int main(int argc, char **argv)
 	for (uint64_t seed = first; seed <= last; seed++) {
 		if (passes(seed))
 			continue;
-		printf("  repeat with: %s %ju --log\n", argv[0], seed);
+		printf("  repeat with: %s %ju%s --log\n", argv[0], seed,
+		       model.is_confirmed ? " --confirmed" : "");
 		failed++;
 	}
 	rmdir(directory);

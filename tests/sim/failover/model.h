@@ -8,6 +8,8 @@
  *
  * Most seeds also *age*: they draw KEEP_LAST, many keys, disposes, retention, a new writer each day, changes of
  * the type and the QoS, and damage to the files. At their end all readers start anew, and audit the stores.
+ *
+ * With --confirmed, the readers that resume take only confirmed samples, and the gateways follow their commit points.
  */
 #ifndef APUS_TESTS_SIM_FAILOVER_MODEL_H
 #define APUS_TESTS_SIM_FAILOVER_MODEL_H
@@ -40,6 +42,7 @@ struct actor {
 	struct store *store;
 	char path[256];
 	bool has_lost_disk; /* or a part of it */
+	int64_t committed;  /* a bit for each order that it has had on a disk */
 
 	/* A gateway. With a lag, each of its runs also has a clock that is a minute further behind. */
 	int64_t lag_ns;
@@ -61,7 +64,7 @@ struct actor {
 extern struct model {
 	uint64_t random;
 	const char *directory;
-	bool is_verbose;
+	bool is_verbose, is_confirmed;
 	int64_t zero_ns;
 	bool is_stream, is_exclusive, is_filtered, waits_for_stores_only;
 	int stores, quorum, history;
@@ -146,6 +149,10 @@ void faults_play(void);
 /* ledger.c */
 void ledger_write(const struct actor *gateway, int order);
 void ledger_confirm(int first, int last);
+/** Notes the orders that a store has on its disk. */
+void ledger_commit(struct actor *store);
+/** Fails unless so many stores have had an order on their disks. */
+void ledger_check_stored(const struct actor *a, int order, int stores);
 void ledger_deliver(struct actor *reader, int order);
 /** A reader that does not resume starts anew. */
 void ledger_forget(struct actor *reader);
