@@ -139,6 +139,15 @@ def store_jobs(bench: Bench) -> list[Job]:
             for command, shm, count in stores]
 
 
+def order_jobs(bench: Bench) -> list[Job]:
+    def run() -> Result:
+        with tempfile.TemporaryDirectory(dir=bench.chosen.out) as folder:
+            desk = store.Desk(os.path.join(bench.build, "tools", "apus"), bench.program("store_desk"), folder, "on")
+            return dict(desk.pipeline(max(10_000, round(10 * bench.chosen.time * store.SHORT_COUNT))))
+
+    return [Job("Orders", topics.SHM, run)]
+
+
 def bypass_jobs(bench: Bench) -> list[Job]:
     def empty_poll(row: Row) -> Result:
         return output(*network.empty_poll_command(row, bench.program("empty_poll"), bench.chosen.cores.split(",")[0]))
@@ -269,6 +278,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "failover": (failover_jobs, 20, 7),
     "python": (python_jobs, 45, 5),
     "store": (store_jobs, 130, 3),
+    "orders": (order_jobs, 5, 5),
     "codecs": (codec_jobs, 5, 5),
     "scale": (scale_jobs, 15, 5),
     "cost": (cost_jobs, 20, 5),

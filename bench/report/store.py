@@ -21,6 +21,7 @@ import compare
 
 SAMPLE_BYTES = 68
 GROUP = 500
+IN_FLIGHT = 1000
 # The counts of the figures that do not depend on the length of the log.
 SHORT_COUNT = 300_000
 LONE_COUNT = 3000
@@ -129,6 +130,15 @@ class Desk:
             self.run("values", count)
             return {"value_cpu_us": (cpu_us(store) - before) / count,
                     "value_bytes": field(store, "io", "wchar") / count}
+
+    def pipeline(self, count: int) -> dict[str, float]:
+        """From a write to a confirmed reader's take, beside a synced append of the same bytes."""
+        with self.start(self.apus, "store", "--db", "journal.db") as store:
+            line_of(store)
+            rate, median_us, tail_us = map(float, self.run("pipeline", count).split())
+        return {"samples_per_second": rate, "p50_ns": 1e3 * median_us, "p99_ns": 1e3 * tail_us,
+                "append_per_second": 1e6 / append_us(self.folder / "plain", count, IN_FLIGHT),
+                "append_ns": 1e3 * append_us(self.folder / "lone", min(LONE_COUNT, count // 100), 1)}
 
     def references(self, count: int) -> tuple[float, float]:
         """The CPU time for a sample in the recorder and in `apus replay`."""
