@@ -87,6 +87,8 @@ int apus_event_queue_take(struct apus_event_queue *queue, const struct apus_even
 		apus_dp_events_unpin(queue);
 		apus_dp_events_free_orphans(queue);
 	}
+	if (APUS_UNLIKELY(!apus_dp_slip_is_idle(&queue->slip, queue->record_count)))
+		apus_dp_events_slip(queue);
 	now = apus_dp_events_fetch(queue);
 	if (!now.ns)
 		now = apus_quick_mono(&w->clock);

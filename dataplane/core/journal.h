@@ -6,8 +6,10 @@
 #include "base/clock.h"
 #include "dataplane/memory/keytable.h"
 
-/** The most changes that are sent and stored together. A mask of 64 bits selects among them. */
-#define APUS_DP_JOURNAL_NOTES 64
+/** With many topics, each writer has several notes among so many, and they share the cost of its bookkeeping. */
+#define APUS_DP_JOURNAL_NOTES 256
+/** The most notes of one writer. A mask of 64 bits selects among them. */
+#define APUS_DP_SHARE_MAX 64
 
 struct apus_dp_writer;
 
@@ -26,13 +28,13 @@ struct apus_dp_journal {
 	uint32_t writer_count;
 	uint32_t subflow_count; /* of those writers, which bounds the work of closing */
 	bool has_grown;         /* a write has left it open since the application's latest poll */
-	bool is_mixed; /* it is being sent, and several writers have samples for the network */
-	uint32_t slot_count;
+	bool is_mixed;   /* it is being sent, and several writers have samples for the network */
+	bool is_grouped; /* it is closing, and has its `slots` */
 	struct apus_mono written; /* the latest write that no subflow waits for */
 	struct apus_dp_note notes[APUS_DP_JOURNAL_NOTES];
-	struct apus_dp_writer
-		*writers[APUS_DP_JOURNAL_NOTES]; /* in the order of their first notes */
-	uint32_t slots[APUS_DP_JOURNAL_NOTES];   /* while it closes: grouped by writer */
+	struct apus_dp_writer *writers[APUS_DP_JOURNAL_NOTES]; /* by their first notes */
+	/* The kept changes, grouped by writer. */
+	uint32_t slots[APUS_DP_JOURNAL_NOTES], instances[APUS_DP_JOURNAL_NOTES];
 };
 
 #endif

@@ -17,8 +17,10 @@
 #define POLICY_CHECK_NS (100 * APUS_NS_PER_MS)
 #define POLICY_PAUSE_NS APUS_NS_PER_MS
 /* Writes are a steady flow, and no burst, once the sends of their load would take this long. */
-#define FLOW_NS  (50 * APUS_NS_PER_MS)
-#define LOAD_MAX (INT64_C(1) << 24)
+#define FLOW_NS (50 * APUS_NS_PER_MS)
+/* From this load on, a port gets full datagrams too. */
+#define PORT_LOAD 64
+#define LOAD_MAX  (INT64_C(1) << 24)
 
 /* Within half a send, no answer to the latest write can have come. */
 static bool has_paused(struct apus_dp_pack_facts f)
@@ -34,14 +36,15 @@ static bool is_saturated(struct apus_dp_pack_facts f)
 APUS_ALWAYS_INLINE bool apus_dp_pack_rule(struct apus_dp_pack_facts f)
 {
 	const bool is_loaded = f.load >= APUS_DP_PACK_AFTER, is_looping = apus_dp_is_loop(f.poller);
+	const bool is_enough = f.port_samples >= APUS_DP_PACK_PORT_SAMPLES && f.load < PORT_LOAD;
 
 	switch (f.call) {
 	case APUS_DP_PACK_WRITE:
 		/* Without the control thread, only a steady flow has a next write to send them. */
-		return f.gap_ns < f.send_ns && !f.is_due &&
+		return f.gap_ns < f.send_ns && !f.is_due && !is_enough &&
 		       (is_loaded || (is_looping && !f.follows_poll)) &&
 		       (!f.is_starving || f.load * f.send_ns > FLOW_NS);
-	case APUS_DP_PACK_WRITE_BY_POLL: return true;
+	case APUS_DP_PACK_WRITE_BY_POLL: return !is_enough;
 	case APUS_DP_PACK_POLL: return f.was_saturated && is_saturated(f);
 	case APUS_DP_PACK_IDLE:
 		return !f.is_own || is_looping ||
@@ -62,6 +65,9 @@ facts_of(const struct apus_dp_worker *w, enum apus_dp_pack_call call, struct apu
 		.gap_ns = now.ns - p->returned.ns,
 		.send_ns = p->send_ns,
 		.load = p->load,
+		.port_samples = w->config.queue->is_memory && w->journal.writer_count > 1
+					? w->journal.count
+					: 0,
 		.is_own = p->thread == apus_biased_lock_holder(&w->turn.lock),
 		.is_due = p->is_holding && !apus_mono_before(now, p->due),
 		.follows_poll = p->follows_poll,

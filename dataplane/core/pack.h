@@ -19,7 +19,10 @@
 #include "dataplane/core/wheel.h"
 
 #define APUS_DP_PACK_AFTER 16
-#define APUS_DP_PACK_NS    (50 * APUS_NS_PER_US)
+/** A port's send costs about as much as two writes. So the reader starts on so many samples of several writers while the
+ *  burst goes on, unless the load shows that the rate matters more. */
+#define APUS_DP_PACK_PORT_SAMPLES 8
+#define APUS_DP_PACK_NS           (50 * APUS_NS_PER_US)
 
 enum apus_dp_pack_call {
 	APUS_DP_PACK_WRITE,
@@ -36,8 +39,10 @@ struct apus_dp_pack_facts {
 	int64_t gap_ns;  /* since the worker's latest write or send has ended */
 	int64_t send_ns; /* what one send takes */
 	int64_t load;    /* see apus_dp_pack_load() */
-	bool is_own;     /* the caller has written the latest held sample */
-	bool is_due;     /* samples are held, and their time is over */
+	/* What several writers have for a DPDK port, or for another queue in memory. */
+	uint32_t port_samples;
+	bool is_own; /* the caller has written the latest held sample */
+	bool is_due; /* samples are held, and their time is over */
 	/* The latest poll had nothing to send, and no write has come since. So it is in each round trip, however
 	 * quick. Holding its samples would only wake the control thread. */
 	bool follows_poll;

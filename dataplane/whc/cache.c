@@ -60,9 +60,9 @@ static bool are_valid(const struct apus_dp_cache_limits *l)
 static uint32_t all_slots(const struct apus_dp_cache_limits *l)
 {
 	/* The samples in the journal need slots beside those that they replace. A small cache closes the journal sooner. */
-	const uint32_t open = !l->depth                                     ? 0
-			      : l->max_samples < 16 * APUS_DP_JOURNAL_NOTES ? l->max_samples / 16
-									    : APUS_DP_JOURNAL_NOTES;
+	const uint32_t open = !l->depth                                 ? 0
+			      : l->max_samples < 16 * APUS_DP_SHARE_MAX ? l->max_samples / 16
+									: APUS_DP_SHARE_MAX;
 
 	return l->max_samples + 1 + open + l->lent_slots + l->loaned_slots + l->attached_slots +
 	       l->detached_slots + l->repeat_slots;
@@ -485,7 +485,7 @@ uint32_t apus_dp_cache_link(struct apus_dp_cache *cache, const uint32_t *slots,
 	const uint32_t depth = cache->limits.depth ? cache->limits.depth : UINT32_MAX;
 	struct apus_dp_cache_instance *const all = cache->instances;
 	struct apus_dp_entry *const entries = cache->entries;
-	uint32_t replaced[APUS_DP_JOURNAL_NOTES], replaced_count = 0;
+	uint32_t replaced[APUS_DP_SHARE_MAX], replaced_count = 0;
 
 	for (uint32_t i = 0; i < count; i++) {
 		const uint32_t slot = slots[i], idx = instances[i];

@@ -8,6 +8,8 @@
 #include <sys/param.h>
 
 #define NONE APUS_SHM_NO_SLOT
+/* What the stages prefetch for so many notes stays in the processor's first cache. */
+#define STAGE_NOTES 64U
 
 /* --- readers --------------------------------------------------------------------------------- */
 
@@ -112,9 +114,10 @@ static APUS_NOINLINE uint32_t find_or_add(struct apus_dp_writer *w,
 }
 
 /* Each loop prefetches for the next step: the hash buckets, then the instances, then the samples that those have. */
-static APUS_ALWAYS_INLINE void find_instances(struct apus_dp_note *notes, size_t count)
+static APUS_ALWAYS_INLINE void find_instances(struct apus_dp_journal *j, struct apus_dp_note *notes,
+					      size_t count)
 {
-	uint32_t guesses[APUS_DP_JOURNAL_NOTES];
+	uint32_t guesses[STAGE_NOTES];
 
 	for (struct apus_dp_note *n = notes; n < notes + count; n++) {
 		const struct apus_dp_keytable *keys = &n->writer->cache.keys;
@@ -138,13 +141,13 @@ static APUS_ALWAYS_INLINE void find_instances(struct apus_dp_note *notes, size_t
 		if (n->instance_idx == APUS_DP_NO_KEY &&
 		    APUS_UNLIKELY(idx == APUS_DP_NO_KEY || !has_key(c, idx, &n->key)))
 			idx = find_or_add(w, &n->key);
-		n->instance_idx = idx;
 		if (APUS_UNLIKELY(apus_dp_deadlines_are_set(&c->deadlines)))
 			apus_dp_writer_touch(
 				w, idx, n->slot == NONE ? APUS_ALIVE : c->entries[n->slot].kind,
 				n->time);
 		if (n->slot == NONE)
 			continue;
+		j->instances[w->share.instances_end++] = idx;
 		__builtin_prefetch(c->entries + c->instances[idx].oldest);
 		__builtin_prefetch(c->entries + c->instances[idx].newest);
 	}
@@ -166,41 +169,54 @@ static void displace_head(struct apus_dp_writer *w, const struct apus_dp_note *f
 		apus_dp_writer_displace(w, idx);
 }
 
+/* Lists the slots of each writer together. One pass over the notes has no loop whose length would be mispredicted. */
+static APUS_ALWAYS_INLINE void group_slots(struct apus_dp_journal *j)
+{
+	uint16_t end = 0;
+
+	for (uint32_t i = 0; i < j->writer_count; i++) {
+		struct apus_dp_share *share = &j->writers[i]->share;
+
+		share->begin = share->slots_end = share->instances_end = end;
+		end += share->kept_count;
+	}
+	for (const struct apus_dp_note *n = j->notes; end && n < j->notes + j->count; n++)
+		if (n->slot != NONE)
+			j->slots[n->writer->share.slots_end++] = n->slot;
+	j->is_grouped = true;
+}
+
 void apus_dp_writer_enter_share(struct apus_dp_writer *w)
 {
 	struct apus_dp_journal *j = &w->worker->journal;
-	uint32_t *const slots = j->slots + j->slot_count;
-	uint32_t count = 0;
 
-	if (w->share.slots)
+	if (w->share.is_entered)
 		return;
-	for (uint64_t rest = w->share.kept; rest; rest &= rest - 1)
-		slots[count++] = j->notes[__builtin_ctzll(rest)].slot;
-	apus_invariant(w->seq.handed - w->seq.sent == count);
-	j->slot_count += count;
-	w->share.slots = slots;
-	w->share.first = w->seq.sent + 1;
+	if (!j->is_grouped)
+		group_slots(j);
+	apus_invariant(w->seq.handed - w->seq.sent == w->share.kept_count);
+	w->share.is_entered = true;
 	if (w->routes.subflows.count && w->cache.limits.depth)
-		displace_head(w, &j->notes[__builtin_ctzll(w->share.kept)]);
-	apus_dp_cache_append(&w->cache, slots, count);
+		displace_head(w, &j->notes[w->share.first_note]);
+	apus_dp_cache_append(&w->cache, apus_dp_share_slots(w), w->share.kept_count);
 	w->seq.sent = w->seq.handed;
 }
 
 static APUS_ALWAYS_INLINE void store_share(struct apus_dp_writer *w,
-					   const struct apus_dp_note *notes)
+					   const struct apus_dp_journal *j)
 {
-	uint32_t instances[APUS_DP_JOURNAL_NOTES], count = 0;
+	const uint32_t *slots = j->slots + w->share.begin,
+		       *instances = j->instances + w->share.begin;
+	const uint32_t count = w->share.kept_count;
 
-	if (!w->share.slots)
+	if (!w->share.is_entered)
 		apus_dp_writer_enter_share(w);
-	for (uint64_t rest = w->share.kept; rest; rest &= rest - 1)
-		instances[count++] = notes[__builtin_ctzll(rest)].instance_idx;
 	if (APUS_UNLIKELY(w->readers.behind_count || apus_dp_writer_has_large(w)))
 		for (uint32_t i = 0; i < count; i++)
-			apus_dp_writer_store(w, w->share.slots[i], instances[i]);
+			apus_dp_writer_store(w, slots[i], instances[i]);
 	else
 		apus_counter_add(&w->counters.displaced,
-				 apus_dp_cache_link(&w->cache, w->share.slots, instances, count));
+				 apus_dp_cache_link(&w->cache, slots, instances, count));
 	apus_dp_cache_prefetch_free(&w->cache);
 }
 
@@ -213,19 +229,23 @@ void apus_dp_journal_book(struct apus_dp_journal *j, struct apus_mono now)
 	} stored[APUS_DP_JOURNAL_NOTES];
 	const uint32_t count = j->writer_count;
 
+	if (!j->is_grouped)
+		group_slots(j);
 	if (j->count == 1) /* the loops fold away */
-		find_instances(j->notes, 1);
+		find_instances(j, j->notes, 1);
 	else
-		find_instances(j->notes, j->count);
+		for (uint32_t at = 0; at < j->count; at += STAGE_NOTES)
+			find_instances(j, j->notes + at, MIN(j->count - at, STAGE_NOTES));
 	for (uint32_t i = 0; i < count; i++) {
 		struct apus_dp_writer *w = stored[i].writer = j->writers[i];
 
-		if (w->share.kept)
-			store_share(w, j->notes);
-		stored[i].from = w->share.first;
+		stored[i].from = w->share.kept_count ? apus_dp_share_first(w) : 0;
+		if (w->share.kept_count)
+			store_share(w, j);
 		w->share = (struct apus_dp_share){};
 	}
-	j->count = j->bytes = j->writer_count = j->subflow_count = j->slot_count = 0;
+	j->is_grouped = false;
+	j->count = j->bytes = j->writer_count = j->subflow_count = 0;
 	for (uint32_t i = 0; i < count; i++) {
 		struct apus_dp_writer *w = stored[i].writer;
 

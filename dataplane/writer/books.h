@@ -25,7 +25,13 @@ void apus_dp_writer_hash_key(struct apus_dp_cache_instance *inst,
 /** The number of the first change of a writer's share. */
 static APUS_ALWAYS_INLINE apus_seq apus_dp_share_first(const struct apus_dp_writer *w)
 {
-	return w->share.slots ? w->share.first : w->seq.sent + 1;
+	return w->seq.handed + 1 - w->share.kept_count;
+}
+
+/** The slots of a share that has entered its history. */
+static APUS_ALWAYS_INLINE const uint32_t *apus_dp_share_slots(const struct apus_dp_writer *w)
+{
+	return w->worker->journal.slots + w->share.begin;
 }
 
 /** Calls apus_dp_writer_await_acks(), unless its timers run and some reader still owes an answer. */

@@ -46,10 +46,10 @@ static void hand_over(struct apus_dp_writer *w, uint32_t slot)
 static void serve_batch(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const apus_seq from = w->seq.sent + 1;
-	uint32_t slots[APUS_DP_JOURNAL_NOTES], next = apus_dp_cache_find_from(&w->cache, from);
+	uint32_t slots[APUS_DP_SHARE_MAX], next = apus_dp_cache_find_from(&w->cache, from);
 
 	leave_out_newcomers(w, from);
-	for (uint32_t i = 0; i < APUS_DP_JOURNAL_NOTES && w->seq.handed < w->seq.last; i++) {
+	for (uint32_t i = 0; i < APUS_DP_SHARE_MAX && w->seq.handed < w->seq.last; i++) {
 		/* A number without a sample is the end of a set. */
 		slots[i] = next != NONE && w->cache.entries[next].seq == from + i ? next : NONE;
 		next = slots[i] != NONE ? apus_dp_cache_next(&w->cache, next) : next;

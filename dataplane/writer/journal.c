@@ -36,7 +36,7 @@ void apus_dp_journal_pace(struct apus_dp_writer *w, enum apus_dp_write_mode mode
 	struct apus_dp_worker *worker = w->worker;
 	struct apus_dp_journal *j = &worker->journal;
 	const bool is_long = j->count > 1;
-	bool stays = mode != APUS_DP_WRITE_ALONE && !apus_dp_journal_is_full(j);
+	bool stays = mode != APUS_DP_WRITE_ALONE && !apus_dp_journal_is_full(w);
 
 	j->has_grown = true;
 	if (!w->routes.subflows.count) {

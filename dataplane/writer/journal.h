@@ -51,22 +51,28 @@ static APUS_ALWAYS_INLINE void apus_dp_journal_add(struct apus_dp_writer *w, uin
 	j->notes[at].instance_idx = instance_idx;
 	j->notes[at].time = now;
 	j->count = (uint32_t)at + 1;
-	if (!w->share.note_count++) {
-		j->writers[j->writer_count++] = w;
-		j->subflow_count += w->routes.network_count;
-		if (APUS_UNLIKELY(j->subflow_count > APUS_DP_JOURNAL_SUBFLOWS) && at)
-			j->bytes = APUS_DP_JOURNAL_BYTES;
-	}
-	if (slot == APUS_SHM_NO_SLOT)
-		return;
-	j->bytes += payload_bytes;
+
+	/* Whether a writer is new here is as good as random, so no branch depends on it. */
+	const bool is_new = w->share.note_count++ == 0;
+
+	j->writers[j->writer_count] = w;
+	j->writer_count += is_new;
+	j->subflow_count += is_new * w->routes.network_count;
+	w->share.first_note = is_new ? (uint8_t)at : w->share.first_note;
+	w->share.last_note = (uint8_t)at;
+	w->share.kept_count += slot != APUS_SHM_NO_SLOT;
 	w->share.bytes += payload_bytes;
-	w->share.kept |= UINT64_C(1) << at;
+	j->bytes += payload_bytes;
 }
 
-static APUS_ALWAYS_INLINE bool apus_dp_journal_is_full(const struct apus_dp_journal *j)
+/** True if the journal has to close behind a note of this writer. */
+static APUS_ALWAYS_INLINE bool apus_dp_journal_is_full(const struct apus_dp_writer *w)
 {
-	return j->count == APUS_DP_JOURNAL_NOTES || j->bytes >= APUS_DP_JOURNAL_BYTES;
+	const struct apus_dp_journal *j = &w->worker->journal;
+
+	return j->count == APUS_DP_JOURNAL_NOTES || w->share.note_count == APUS_DP_SHARE_MAX ||
+	       j->bytes >= APUS_DP_JOURNAL_BYTES ||
+	       (APUS_UNLIKELY(j->subflow_count > APUS_DP_JOURNAL_SUBFLOWS) && j->writer_count > 1);
 }
 
 /** True if notes that no subflow waits for may stay in the journal. Its closing can then be far off. */
@@ -75,7 +81,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_writer_may_linger(const struct apus_dp_wr
 {
 	if (w->readers.behind_count || w->config.role)
 		return false; /* a reader needs the sample in the history */
-	if (!(w->plan.steps & APUS_DP_WRITE_KEEP) && w->share.kept)
+	if (!(w->plan.steps & APUS_DP_WRITE_KEEP) && w->share.kept_count)
 		return false; /* the next samples would follow this one into the history */
 	if (apus_dp_is_loop(apus_dp_poller_at(&w->worker->poller, now)))
 		return true; /* a poll closes it */
@@ -94,13 +100,14 @@ static APUS_ALWAYS_INLINE bool apus_dp_journal_stays_open(struct apus_dp_writer 
 	struct apus_dp_worker *worker = w->worker;
 	struct apus_dp_journal *j = &worker->journal;
 
-	if (mode == APUS_DP_WRITE_ALONE || apus_dp_journal_is_full(j))
+	if (mode == APUS_DP_WRITE_ALONE || apus_dp_journal_is_full(w))
 		return false;
 	if (!w->routes.subflows.count) {
 		if (!apus_dp_writer_may_linger(w, now))
 			return false;
 		j->written = now;
-	} else if (APUS_UNLIKELY(w->readers.behind_count || w->plan.steps & APUS_DP_WRITE_ORDER) ||
+	} else if (APUS_UNLIKELY(w->readers.behind_count || w->plan.steps & APUS_DP_WRITE_ORDER ||
+				 j->count == APUS_DP_PACK_PORT_SAMPLES) ||
 		   !(mode == APUS_DP_WRITE_MORE
 			     ? worker->out.is_packing
 			     : apus_dp_pack_goes_on(&worker->pack,

@@ -66,6 +66,8 @@ static APUS_ALWAYS_INLINE bool put_records(struct apus_dp_shm_in *end, uint64_t 
 	}
 	if (count == 0)
 		return false;
+	m->source.queue->record_count += count;
+	m->source.queue->is_behind |= count == APUS_WIRE_RUN_MAX;
 	apus_counter_add(&r->counters.received, count);
 	apus_dp_put_end(s, m, count, &reception);
 	apus_dp_shm_conclude(s, &reception);
@@ -151,6 +153,31 @@ static APUS_ALWAYS_INLINE struct apus_mono poll_logs(struct apus_event_queue *q)
 		}
 	}
 	return now;
+}
+
+/* The queue slips as a whole, because each of many logs is slow even when their writer is at full speed. */
+APUS_NOINLINE void apus_dp_events_slip(struct apus_event_queue *q)
+{
+	struct apus_dp_worker *worker = q->worker;
+	struct apus_mono now = apus_quick_mono(&worker->clock);
+	const int64_t wait_ns = apus_dp_slip_wait_ns(&q->slip, q->record_count, now);
+	const bool is_behind = q->is_behind;
+
+	q->is_behind = false;
+	if (is_behind || apus_dp_events_are_there(q))
+		return;
+	while (now.ns - q->tried_at.ns < wait_ns) {
+		if (apus_biased_lock_is_wanted(&worker->turn.lock)) {
+			apus_dp_slip_fail(&q->slip);
+			return;
+		}
+		apus_cpu_relax();
+		now = apus_quick_mono(&worker->clock);
+	}
+	/* No window would ever end if the writers had stopped. */
+	if (wait_ns && q->record_count == q->slipped_count)
+		apus_dp_slip_fail(&q->slip);
+	q->slipped_count = q->record_count;
 }
 
 void apus_dp_events_end_taking(struct apus_event_queue *q)

@@ -25,6 +25,7 @@
 #include <apus/status.h>
 
 #include "dataplane/core/context.h"
+#include "dataplane/core/slip.h"
 #include "dataplane/reader/slot.h"
 #include "wire/cdr/fixed.h"
 
@@ -145,6 +146,9 @@ struct apus_event_queue {
 	struct apus_dp_member
 		*orphans; /* their readers have been deleted, and live on for the lent half */
 	struct apus_dp_watched watched;
+	struct apus_dp_slip slip;
+	uint64_t record_count, slipped_count; /* read from logs: so far, and at the latest slip */
+	bool is_behind;                       /* a log has had a whole run since then */
 	struct apus_dp_queued **backlog_end;
 
 	/* api/event_queue.c: the queue watches itself during a wait, and for good once it has a descriptor. */
@@ -291,6 +295,8 @@ void apus_dp_member_visit(const struct apus_dp_member *m, apus_dp_untaken_fn *vi
 /** Receives what the members' logs have, and what the pending sources have. Returns the time, or 0 if it has not
  *  needed the clock. */
 struct apus_mono apus_dp_events_fetch(struct apus_event_queue *q);
+/** Lets the writers of the logs get ahead if they are at full speed, and if that pays (core/slip.h). */
+void apus_dp_events_slip(struct apus_event_queue *q);
 void apus_dp_pin_release(const struct apus_dp_pin *pin);
 /** Ends the pins of the lent half. */
 void apus_dp_events_unpin(struct apus_event_queue *q);

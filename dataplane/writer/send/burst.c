@@ -162,7 +162,7 @@ static APUS_ALWAYS_INLINE struct apus_dp_datagram *begin(struct apus_dp_writer *
 /* The lowest `count` bits that are set in a mask. */
 static uint64_t lowest_bits(uint64_t mask, uint32_t count)
 {
-	uint64_t rest = count < APUS_DP_JOURNAL_NOTES ? mask : 0;
+	uint64_t rest = count < APUS_DP_SHARE_MAX ? mask : 0;
 
 	for (; rest && count; count--)
 		rest &= rest - 1;
@@ -284,8 +284,9 @@ static APUS_ALWAYS_INLINE void commit_plain(struct apus_dp_datagram *g,
 }
 
 /* These runs are short, so a filtered reader evaluates its filter sooner than it would read the results. */
-uint64_t apus_dp_journal_put_plain(struct apus_dp_worker *worker,
-				   const struct apus_dp_writer_target *target, uint64_t notes)
+uint32_t apus_dp_journal_put_plain(struct apus_dp_worker *worker,
+				   const struct apus_dp_writer_target *target,
+				   struct apus_dp_notes notes)
 {
 	const uint32_t most_bytes = MIN(APUS_DP_OUT_COPY_BYTES, MIN(worker->out.mtu.piece_bytes,
 								    worker->config.fragment_bytes));
@@ -295,12 +296,16 @@ uint64_t apus_dp_journal_put_plain(struct apus_dp_worker *worker,
 
 	if (ends_in_burst(g) && g->is_shared && apus_dp_datagram_is_for(g, target->dest))
 		burst = g->burst;
-	for (; notes; notes &= notes - 1) {
-		const struct apus_dp_note *n = &worker->journal.notes[__builtin_ctzll(notes)];
+	for (; notes.at < notes.end; notes.at++) {
+		const struct apus_dp_note *n = &worker->journal.notes[notes.at];
 		struct apus_dp_writer *w = n->writer;
 		struct apus_dp_destination *d = w->share.sender;
-		const struct apus_dp_entry *e = &w->cache.entries[n->slot];
 		int skip = APUS_WIRE_SKIP_NO_GAP;
+
+		if (!d)
+			continue;
+
+		const struct apus_dp_entry *e = &w->cache.entries[n->slot];
 
 		if (APUS_UNLIKELY(d->way != APUS_DP_WAY_PLAIN))
 			break;
@@ -313,7 +318,7 @@ uint64_t apus_dp_journal_put_plain(struct apus_dp_worker *worker,
 		if (APUS_UNLIKELY(!burst.end || !add_plain(&burst, latest, d, e, skip))) {
 			commit_plain(g, burst, latest);
 			if (!(g = open_plain(d, e, skip)))
-				return notes;
+				return notes.at;
 			burst = g->burst;
 		}
 		latest = d;
@@ -324,5 +329,5 @@ uint64_t apus_dp_journal_put_plain(struct apus_dp_worker *worker,
 			apus_counter_add(&w->counters.gaps, 1);
 	}
 	commit_plain(g, burst, latest);
-	return notes;
+	return notes.at;
 }

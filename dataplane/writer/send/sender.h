@@ -164,10 +164,16 @@ struct apus_dp_portion {
 bool apus_dp_writer_put_burst(struct apus_dp_writer *w, const struct apus_dp_writer_target *target,
 			      struct apus_dp_span *span, struct apus_dp_portion *portion);
 
-/** Puts the first of the journal's `notes` into BURST submessages for `target`, as far as they are plain samples
- *  of plain subflows (transmit.c). Returns the other notes. */
-uint64_t apus_dp_journal_put_plain(struct apus_dp_worker *worker,
-				   const struct apus_dp_writer_target *target, uint64_t notes);
+/** A part of a journal, by index. */
+struct apus_dp_notes {
+	uint32_t at, end;
+};
+
+/** Puts the first `notes` of the present path's senders into BURST submessages for `target`, as far as they are plain
+ *  samples of plain subflows (transmit.c). Returns the index at which it has stopped. */
+uint32_t apus_dp_journal_put_plain(struct apus_dp_worker *worker,
+				   const struct apus_dp_writer_target *target,
+				   struct apus_dp_notes notes);
 
 /* data.c */
 

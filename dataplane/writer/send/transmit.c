@@ -19,19 +19,20 @@
 /* A bit for each change from `first` on. */
 static APUS_ALWAYS_INLINE uint64_t all_from(const struct apus_dp_writer *w, apus_seq first)
 {
-	return UINT64_MAX >> (APUS_DP_JOURNAL_NOTES - (w->seq.handed + 1 - first));
+	return UINT64_MAX >> (APUS_DP_SHARE_MAX - (w->seq.handed + 1 - first));
 }
 
 static APUS_ALWAYS_INLINE uint32_t share_bytes(const struct apus_dp_writer *w)
 {
-	return w->share.bytes + w->share.note_count * EXTRA_BYTES;
+	return w->share.bytes + w->share.kept_count * (uint32_t)EXTRA_BYTES;
 }
 
 /* The writer's share must have entered its history. */
 static APUS_ALWAYS_INLINE struct apus_dp_span span_of(const struct apus_dp_writer *w,
 						      const struct apus_dp_destination *d)
 {
-	return (struct apus_dp_span){w->share.slots, w->share.first, w->seq.sent + 1, d->wanted};
+	return (struct apus_dp_span){apus_dp_share_slots(w), apus_dp_share_first(w),
+				     w->seq.sent + 1, d->wanted};
 }
 
 APUS_ALWAYS_INLINE void apus_dp_writer_transmit(struct apus_dp_writer *w, const uint32_t *slots,
@@ -63,24 +64,25 @@ static bool is_same_address(const struct apus_dp_writer_target *a,
 	       (a->dest && b->dest ? apus_prefix_equal(a->dest, b->dest) : a->dest == b->dest);
 }
 
-/* Decides the way of each subflow, and lists it with its writer. Returns the notes of those writers. `*plain_out` is the
+/* Decides the way of each subflow, and lists it with its writer. Returns the part of the journal with their notes. `*plain_out` is the
  * target of the plain subflows, or NULL. */
-static uint64_t begin_path(struct apus_dp_path *path,
-			   const struct apus_dp_writer_target **plain_out, struct apus_mono now)
+static struct apus_dp_notes begin_path(struct apus_dp_path *path,
+				       const struct apus_dp_writer_target **plain_out,
+				       struct apus_mono now)
 {
 	const struct apus_dp_writer_target *plain = nullptr;
-	uint64_t notes = 0;
+	struct apus_dp_notes notes = {APUS_DP_JOURNAL_NOTES, 0};
 
 	/* The subflows of one writer follow each other in the list. */
 	for (struct apus_dp_destination *d = path->senders; d; d = d->next_sender) {
 		struct apus_dp_writer *w = d->subflow.writer;
 		const bool is_first = !w->share.sender;
-		const uint32_t count = (uint32_t)(w->seq.handed + 1 - apus_dp_share_first(w));
 
-		notes |= w->share.kept;
+		notes.at = MIN(notes.at, w->share.first_note);
+		notes.end = MAX(notes.end, w->share.last_note + 1U);
 		w->share.sender = is_first ? d : w->share.sender;
 		if (is_first && (!d->next_sender || d->next_sender->subflow.writer != w) &&
-		    apus_dp_subflow_is_plain(w, d, count, path->offered_bytes, now) &&
+		    apus_dp_subflow_is_plain(w, d, w->share.kept_count, path->offered_bytes, now) &&
 		    (!plain || is_same_address(plain, &d->target))) {
 			d->way = APUS_DP_WAY_PLAIN;
 			plain = &d->target;
@@ -97,21 +99,25 @@ static uint64_t begin_path(struct apus_dp_path *path,
 	return notes;
 }
 
-/* Has the subflows of a writer send the run that `notes` begin with. Returns the notes behind it. */
-static APUS_NOINLINE uint64_t send_run(const struct apus_dp_journal *j, uint64_t notes,
+/* Has the subflows of a writer send the first run of `notes`. Returns the index behind it. */
+static APUS_NOINLINE uint32_t send_run(const struct apus_dp_journal *j, struct apus_dp_notes notes,
 				       struct apus_mono now)
 {
-	const struct apus_dp_note *n = &j->notes[__builtin_ctzll(notes)];
+	const struct apus_dp_note *n = &j->notes[notes.at], *const end = &j->notes[notes.end];
 	struct apus_dp_writer *w = n->writer;
-	const uint64_t others = notes & ~w->share.kept;
-	const uint64_t run = others ? notes & ((others & -others) - 1) : notes;
-	const apus_seq from = w->cache.entries[n->slot].seq,
-		       last = w->cache.entries[j->notes[63 - __builtin_clzll(run)].slot].seq;
+
+	if (!w->share.sender)
+		return notes.at + 1;
+
+	const apus_seq from = w->cache.entries[n->slot].seq;
+	apus_seq last = from - 1;
+
+	for (; n < end && (n->writer == w || !n->writer->share.sender); n++)
+		last += n->writer == w;
+
+	const uint64_t through = UINT64_MAX >> (63 - (last - apus_dp_share_first(w)));
 
 	apus_dp_writer_enter_share(w);
-
-	const uint64_t through = UINT64_MAX >> (63 - (last - w->share.first));
-
 	for (struct apus_dp_destination *d = w->share.sender; d && d->subflow.writer == w;
 	     d = d->next_sender) {
 		struct apus_dp_span span = span_of(w, d);
@@ -121,18 +127,19 @@ static APUS_NOINLINE uint64_t send_run(const struct apus_dp_journal *j, uint64_t
 		if (span.wanted)
 			apus_dp_subflow_send_run(w, d, &span, now);
 	}
-	return notes ^ run;
+	return (uint32_t)(n - j->notes);
 }
 
 static void put_path(struct apus_dp_worker *worker, struct apus_dp_path *path, struct apus_mono now)
 {
 	const struct apus_dp_writer_target *plain;
-	uint64_t notes;
+	struct apus_dp_notes notes;
 
 	worker->out.is_packing |= worker->pack.is_holding;
 	notes = begin_path(path, &plain, now);
-	while (notes && (!plain || (notes = apus_dp_journal_put_plain(worker, plain, notes))))
-		notes = send_run(&worker->journal, notes, now);
+	while (notes.at < notes.end &&
+	       (!plain || (notes.at = apus_dp_journal_put_plain(worker, plain, notes)) < notes.end))
+		notes.at = send_run(&worker->journal, notes, now);
 	for (struct apus_dp_destination *d = path->senders; d; d = d->next_sender)
 		d->subflow.writer->share.sender = nullptr;
 }
@@ -163,7 +170,7 @@ static struct apus_dp_path *list_senders(const struct apus_dp_journal *j)
 		const struct apus_dp_writer *w = j->writers[k];
 		const struct apus_dp_selection *selected = &w->routes.subflows;
 
-		for (uint32_t i = w->share.kept ? selected->count : 0; i-- > 0;) {
+		for (uint32_t i = w->share.kept_count ? selected->count : 0; i-- > 0;) {
 			struct apus_dp_destination *d = selected->at[i];
 			struct apus_dp_path *path = d->subflow.path;
 
@@ -213,7 +220,7 @@ void apus_dp_journal_send(struct apus_dp_worker *worker, struct apus_mono now)
 	struct apus_dp_writer *only = nullptr;
 
 	for (uint32_t i = 0; i < j->writer_count; i++) {
-		if (!j->writers[i]->routes.subflows.count || !j->writers[i]->share.kept)
+		if (!j->writers[i]->routes.subflows.count || !j->writers[i]->share.kept_count)
 			continue;
 		if (only) {
 			send_by_path(worker, now);
@@ -224,5 +231,6 @@ void apus_dp_journal_send(struct apus_dp_worker *worker, struct apus_mono now)
 	if (!only)
 		return;
 	apus_dp_writer_enter_share(only);
-	apus_dp_writer_transmit(only, only->share.slots, only->share.first, share_bytes(only), now);
+	apus_dp_writer_transmit(only, apus_dp_share_slots(only), apus_dp_share_first(only),
+				share_bytes(only), now);
 }

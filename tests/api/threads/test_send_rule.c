@@ -42,6 +42,10 @@ static void the_rule_covers_every_call(void **state)
 		{false, {CALL(WRITE), .load = 12500, .is_starving = true}},
 		{true, {CALL(WRITE), .load = 12501, .is_starving = true}},
 		{true, {CALL(WRITE_BY_POLL), .gap_ns = SEC, .is_due = true, .is_starving = true}},
+		{true, {CALL(WRITE_BY_POLL), .port_samples = 7}},
+		{false, {CALL(WRITE_BY_POLL), .port_samples = 8, .load = 63}},
+		{true, {CALL(WRITE_BY_POLL), .port_samples = 8, .load = 64}},
+		{false, {CALL(WRITE), .port_samples = 8, .load = 16}},
 		{false, {CALL(POLL), .load = 16, .is_own = true, .has_written = true}},
 		{true,
 		 {CALL(POLL), .load = 16, .is_own = true, .has_written = true,
@@ -215,7 +219,7 @@ static void a_saturated_loop_fills_its_datagrams(void **state)
 		assert_true(poll_once() > 0 && !worker->pack.is_holding);
 	}
 	/* One of these writes fills the journal, and closes it. */
-	for (int i = 0; i < APUS_DP_JOURNAL_NOTES + 1; i++) {
+	for (int i = 0; i < APUS_DP_SHARE_MAX + 1; i++) {
 		worker->journal.has_grown = false;
 		assert_int_equal(write_tick(false), 0);
 		/* No timer and no answer interferes with this part of a poll. */
