@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Redundant writers (docs/reference/streams.md).
+ * Redundant writers (docs/guides/streams.md).
  *
  * Writers of one topic that are created with the same `stream` option publish one stream. Each change has a
  * number, from 1 and without holes. The application promises that equal numbers mean equal changes.

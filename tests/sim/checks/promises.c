@@ -6,7 +6,7 @@
 #define REDISCOVERY_NS (10 * SECOND)
 /* Without ICMP, a writer finds the size that a path carries within this time. */
 #define SIZE_SEARCH_NS (5 * SECOND)
-/* Within this time, a reader gets unicast if multicast is limited or stops (docs/reference/multicast.md). */
+/* Within this time, a reader gets unicast if multicast is limited or stops (docs/operate/multicast.md). */
 #define FALLBACK_NS (500 * MS)
 /* Real processes have no bound on a busy host. This one only ends a run that hangs. */
 #define REAL_PATIENCE_NS (40 * SECOND)
