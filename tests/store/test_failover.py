@@ -243,6 +243,19 @@ def test_a_log_and_a_position_of_release_0_3(rig):
     equal((alive(sub), sub.err), ([shape("RED", x) for x in range(4, 11)], ""))
 
 
+def test_a_store_and_a_position_of_release_0_7(rig):
+    """The file has a stream of 100 samples, two values and a disposed one. The position stands behind sample 40."""
+    shutil.copy(HERE / "data" / "release-0.7.db", rig.dir / "store.db")
+    shutil.copy(HERE / "data" / "release-0.7.position", rig.dir / "Square.position")
+    rig.run("store", "--db", "store.db", "--check")
+    start_store(rig)
+    stream(rig, 99, 4, *DAY).wait()
+    equal(numbers(reach(resume(rig), 102)), list(range(41, 103)))
+    sub = listen(rig, topic="Values")
+    wait_for(lambda: len(alive(sub)) >= 2, "values")
+    equal(sorted(alive(sub), key=str), [shape("BLUE", 2), shape("RED", 1)])
+
+
 def test_a_stream_of_schema_3_goes_on(rig):
     """The file has three samples of a plain writer, and then the stream's numbers 4 to 6 and 1 to 3."""
     shutil.copy(HERE / "data" / "store-3.db", rig.dir / "store.db")
