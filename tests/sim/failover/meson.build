@@ -52,7 +52,7 @@ test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-30', suite
 test('sim-failover-confirmed', sim_failover, args: [sim_is_slow ? '1-10' : '1-30', '--confirmed'], suite: ['unit', 'slow'], timeout: 900)
 if not sim_is_slow
   test('sim-failover-confirmed-most', sim_failover, args: ['31-200', '--confirmed'], suite: ['unit', 'slow', 'extended', 'release'], timeout: 900)
-  test('sim-failover-more', sim_failover, args: '31-100', suite: ['unit', 'slow', 'extended'], timeout: 900)
+  test('sim-failover-more', sim_failover, args: '31-100', suite: ['unit', 'slow', 'extended', 'release'], timeout: 900)
   test('sim-failover-most', sim_failover, args: '101-300', suite: ['unit', 'slow', 'extended', 'release'], timeout: 900)
 endif
 # A gateway writes its unconfirmed day again, after the later days.
