@@ -101,8 +101,6 @@ static const struct option *find(const struct command *command, const char *word
 
 static int unknown(const struct parse *p, const char *word)
 {
-	if (strcmp(word, "--legacy-idl") == 0)
-		return complain("%s: " LEGACY_IDL_REMEDY, word);
 	for (size_t i = 0; i < p->command->option_count; i++)
 		if (words_are_near(word + strspn(word, "-"), p->command->options[i].name))
 			return complain("%s (word %d): no such option; did you mean --%s?", word,

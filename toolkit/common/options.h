@@ -71,9 +71,4 @@ int options_parse(const struct command *command, int argc, char **argv, void *va
 /** Prints the help of a command on stdout. */
 void options_help(const struct command *command);
 
-/** What the commands and apus-idlc say to --legacy-idl. */
-#define LEGACY_IDL_REMEDY                                                                                    \
-	"the option is gone, and //@key, DCPS_DATA_KEY and the like always count; leave it out, and delete " \
-	"those from the IDL to keep the same type"
-
 #endif

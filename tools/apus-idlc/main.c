@@ -19,7 +19,6 @@
 
 #include "base/shared/refusal.h"
 #include "tools/apus-idlc/msg.h"
-#include "toolkit/common/options.h"
 #include "toolkit/idl/locate.h"
 #include "toolkit/idl/names.h"
 #include "tools/idlc/print_python.h"
@@ -182,8 +181,6 @@ static int parse(struct job *job, int argc, char **argv, const char **passed)
 	for (int i = 1; i < argc - 1; i++) {
 		const char *word = argv[i], **value = NULL;
 
-		if (strcmp(word, "--legacy-idl") == 0)
-			quit(2, word, LEGACY_IDL_REMEDY);
 		if (strcmp(word, "--package-folders") == 0) {
 			job->package_folders = true;
 			continue;
