@@ -224,15 +224,6 @@ struct apus_service_options {
 	uint32_t max_pending; /**< requester: open requests, up to 65,536; 0 means 1,024 */
 };
 
-/** Calls apus_requester_new(). C++ programs built with release 0.7 need this function. */
-APUS_API int apus_requester_create(struct apus_participant *participant,
-				   const struct apus_service_options *options,
-				   struct apus_requester **requester_out);
-/** The same for apus_replier_new(). */
-APUS_API int apus_replier_create(struct apus_participant *participant,
-				 const struct apus_service_options *options,
-				 struct apus_replier **replier_out);
-
 #ifdef __cplusplus
 }
 #endif

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
-  'create.c',
   'events.c',
   'failures.c',
   'pending.c',
