@@ -612,10 +612,10 @@ static bool has_room_for_participant(struct apus_ctl_graph *g)
 static bool refuses_store(struct apus_ctl_graph *g, const struct apus_wire_participant_record *r)
 {
 	if (r->vendor != APUS_WIRE_VENDOR || !apus_ctl_is_store_name(r->name) ||
-	    apus_wire_is_current(r->vendor, r->product, r->features))
+	    apus_wire_is_current(r->vendor, r->features))
 		return false;
 	apus_warn_once(&g->has_refused_store,
-		       "a store of a release before 0.7 is ignored; upgrade that store");
+		       "a store of a release before 0.8 is ignored; upgrade that store");
 	return true;
 }
 

@@ -404,19 +404,19 @@ struct apus_ctl_endpoint *apus_ctl_graph_endpoint(const struct apus_ctl_graph *g
 struct apus_ctl_participant *apus_ctl_graph_participant(const struct apus_ctl_graph *graph,
 							const struct apus_prefix *prefix);
 
-/** True for Apus 0.7 or later, which has the protocol extensions. */
+/** True for Apus 0.8 or later, which has the protocol extensions. */
 static inline bool apus_ctl_participant_is_current(const struct apus_ctl_participant *p)
 {
-	return apus_wire_is_current(p->record.vendor, p->record.product, p->record.features);
+	return apus_wire_is_current(p->record.vendor, p->record.features);
 }
 
-/** True if the participant is known and runs Apus. */
+/** True if the participant is known and runs Apus 0.8 or later. */
 static inline bool apus_ctl_graph_is_apus(const struct apus_ctl_graph *graph,
 					  const struct apus_prefix *prefix)
 {
 	const struct apus_ctl_participant *p = apus_ctl_graph_participant(graph, prefix);
 
-	return p && p->record.vendor == APUS_WIRE_VENDOR;
+	return p && apus_ctl_participant_is_current(p);
 }
 /** The endpoint in a slot that is in use. */
 struct apus_ctl_endpoint *apus_ctl_graph_endpoint_at(const struct apus_ctl_graph *graph,

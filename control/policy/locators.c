@@ -306,8 +306,7 @@ bool apus_ctl_locators_is_translated(const struct apus_ctl_locator_policy *polic
 	const struct apus_wire_locators *list = &record->metatraffic_unicast;
 	struct apus_dp_addr announced;
 
-	if (!apus_wire_is_current(record->vendor, record->product, record->features) ||
-	    !addr->family)
+	if (!apus_wire_is_current(record->vendor, record->features) || !addr->family)
 		return false;
 	for (uint32_t i = 0; i < list->count; i++)
 		if (apus_dp_addr_from_locator(&list->at[i], &announced) &&

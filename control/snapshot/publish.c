@@ -697,7 +697,7 @@ static bool fill_reader(struct apus_ctl_publisher *p, const struct apus_ctl_endp
 	out->is_off_link = (reader->is_local || reader->participant->same_host) &&
 			   !apus_ctl_graph_policy(p->graph)->loopback_only;
 	out->never_blocks = never_blocks(writer, reader);
-	out->wants_progress = out->reliable && apus_wire_peer_is_current(&out->peer) &&
+	out->wants_progress = out->reliable && apus_wire_peer_is_apus(&out->peer) &&
 			      apus_ctl_endpoint_is_ordered(reader);
 	if (says_filter(reader))
 		out->filter_generation = (uint64_t)reader->generation;

@@ -316,7 +316,7 @@ static uint64_t follow_probe(struct apus_dp_worker *w, struct apus_dp_reader_sta
 {
 	struct apus_wire_group_probe probe = apus_wire_group_probe_of(token);
 
-	if (!apus_wire_peer_is_current(&s->peer))
+	if (!apus_wire_peer_is_apus(&s->peer))
 		return token;
 	if (!probe.is_multicast && (probe.mode != s->net.group_mode || !s->net.is_group_probed)) {
 		s->net.group_mode = probe.mode;

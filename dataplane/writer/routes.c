@@ -101,7 +101,7 @@ static bool may_share_gaps(const struct apus_dp_writer *w, uint32_t idx)
 	if (!apus_dp_addr_is_multicast(&d->addr) || !w->readers.filtered_count)
 		return false;
 	APUS_DP_EACH_MATCH (s, w) {
-		const bool is_aware = apus_wire_peer_is_current(&s->match->peer);
+		const bool is_aware = apus_wire_peer_is_apus(&s->match->peer);
 
 		/* A worker that has another group for this topic may be in this one for a second topic. */
 		if (is_aware ? listens_to(s, &s->match->multicast) && s->destination != idx

@@ -43,6 +43,12 @@ static void draw_tunnel(void)
 
 /* --- beside all other features --- */
 
+/* A product that has no workarounds is twice as likely as each other. */
+static void draw_vendor(void)
+{
+	number("vendor", 1 + below(FAST_DDS + 1) % FAST_DDS);
+}
+
 void draw_network_kinds(uint32_t allowed)
 {
 	choose_kinds(allowed, PICK(1, 2, 4));
@@ -79,7 +85,7 @@ void draw_network_link(int64_t node)
 		word("flood=1");
 	/* Only Apus opens its ports through NAT. */
 	if (!draw.is_secure && !has(NATS, 100) && has(VENDORS, 60))
-		number("vendor", 1 + below(APUS_0_2));
+		draw_vendor();
 }
 
 /* Each direction is cut for about a lease, so that one side, both or neither expires the other. */
@@ -161,7 +167,7 @@ static bool draw_narrow_link(int64_t bps)
 	if (has(NATS, 100))
 		word("nat=1");
 	else if (has(VENDORS, 100))
-		number("vendor", 1 + below(APUS_0_2));
+		draw_vendor();
 	if (has(GROUP_PORTS, 30))
 		word("flood=1");
 	else if (has(GROUP_PORTS, 30))

@@ -32,7 +32,7 @@ enum kind {
 	KINDS
 };
 
-enum vendor { THIS_APUS, UNKNOWN_VENDOR, CYCLONE_DDS, FAST_DDS, APUS_0_2 };
+enum vendor { THIS_APUS, UNKNOWN_VENDOR, CYCLONE_DDS, FAST_DDS };
 
 struct words {
 	int count;

@@ -17,7 +17,6 @@ static const struct product {
 	[UNKNOWN_VENDOR] = {0x01ed},
 	[CYCLONE_DDS] = {APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_PRODUCT(11, 0, 1)},
 	[FAST_DDS] = {APUS_WIRE_VENDOR_FASTDDS, APUS_WIRE_PRODUCT(3, 6, 2)},
-	[APUS_0_2] = {APUS_WIRE_VENDOR, APUS_WIRE_PRODUCT(0, 2, 0)},
 };
 
 /* Returns NULL if the receiver sees the sender as it is. */
@@ -27,12 +26,10 @@ static const struct product *seen_as(int sender, int receiver)
 
 	if (sender == receiver || (!theirs && !own))
 		return NULL;
-	if (own && own != APUS_0_2)
-		return &products[UNKNOWN_VENDOR];
-	return &products[theirs ? theirs : APUS_0_2];
+	return &products[own ? UNKNOWN_VENDOR : theirs];
 }
 
-/* Release 0.2 skips the PINGs that its group gets for newer readers. Apus writes little-endian. */
+/* Another product skips the PINGs that its group gets for readers of Apus. Apus writes little-endian. */
 static void hide_pings(struct packet *packet)
 {
 	uint8_t *bytes = packet->bytes;

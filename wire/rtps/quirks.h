@@ -100,20 +100,14 @@ struct apus_wire_peer {
 static inline struct apus_wire_peer apus_wire_peer_of(uint16_t vendor, uint32_t product,
 						      uint32_t features)
 {
-	return (struct apus_wire_peer){
-		.quirks = apus_wire_quirks(vendor, product),
-		.features = apus_wire_is_current(vendor, product, features) ? features : 0,
-		.vendor = vendor};
+	return (struct apus_wire_peer){.quirks = apus_wire_quirks(vendor, product),
+				       .features = apus_wire_is_current(vendor, features) ? features
+											  : 0,
+				       .vendor = vendor};
 }
 
-/** True for any release of Apus. */
+/** True for Apus 0.8 or later; see apus_wire_is_current(). */
 static inline bool apus_wire_peer_is_apus(const struct apus_wire_peer *peer)
-{
-	return peer->vendor == APUS_WIRE_VENDOR;
-}
-
-/** True for Apus 0.7 or later, which has the protocol extensions. */
-static inline bool apus_wire_peer_is_current(const struct apus_wire_peer *peer)
 {
 	return peer->features != 0;
 }

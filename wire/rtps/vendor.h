@@ -21,11 +21,10 @@
 
 /** Protocol extensions that an Apus participant announces in SPDP. A bit is never reused: 7 is taken. */
 enum apus_wire_feature {
-	/** Nine bits for the extensions that every participant has. Apus 0.7 tests each of them: PINGs and REPORTs,
-	 *  also of best-effort readers; PROBEs with group modes; PROGRESS; NAT; watch lists; questions and their ranges. */
-	APUS_WIRE_FEATURES_BASIC = 0x121571,
-	/** Its readers can map and unmap a shared-memory log on huge pages. */
-	APUS_WIRE_FEATURE_HUGE_LOGS = 1 << 24,
+	/** Ten bits for the extensions that every participant has. Apus 0.8 tests them all: PINGs and REPORTs, also of
+	 *  best-effort readers; PROBEs with group modes; PROGRESS; NAT; watch lists; questions and their ranges;
+	 *  shared-memory logs on huge pages. */
+	APUS_WIRE_FEATURES_BASIC = 0x1121571,
 	/** Its readers of user topics take BURST submessages. */
 	APUS_WIRE_FEATURE_BURSTS = 1 << 26,
 	/** They take those with several runs too. */
@@ -35,15 +34,14 @@ enum apus_wire_feature {
 };
 
 /** The features of this release. */
-#define APUS_WIRE_FEATURES                                                  \
-	((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_HUGE_LOGS | \
-	 APUS_WIRE_FEATURE_BURSTS | APUS_WIRE_FEATURE_SHARED_BURSTS | APUS_WIRE_FEATURE_DEADLINES)
+#define APUS_WIRE_FEATURES                                               \
+	((uint32_t)APUS_WIRE_FEATURES_BASIC | APUS_WIRE_FEATURE_BURSTS | \
+	 APUS_WIRE_FEATURE_SHARED_BURSTS | APUS_WIRE_FEATURE_DEADLINES)
 
-/** True for Apus 0.7 or later. Any other peer is offered no extension. A client of a Discovery Server
- *  announces no version. */
-static inline bool apus_wire_is_current(uint16_t vendor, uint32_t product, uint32_t features)
+/** True for Apus 0.8 or later. An older release counts as another vendor, and is offered no extension. */
+static inline bool apus_wire_is_current(uint16_t vendor, uint32_t features)
 {
-	return vendor == APUS_WIRE_VENDOR && (!product || product >= APUS_WIRE_PRODUCT(0, 7, 0)) &&
+	return vendor == APUS_WIRE_VENDOR &&
 	       (features & APUS_WIRE_FEATURES_BASIC) == APUS_WIRE_FEATURES_BASIC;
 }
 

@@ -145,7 +145,7 @@ static bool may_stay_away(const struct apus_participant *p, const struct apus_ct
 				continue;
 			if (s->net.group_mode == APUS_WIRE_GROUP_LEAVE)
 				is_asked = true;
-			else if (s->net.is_group_probed || !apus_wire_peer_is_current(&s->peer))
+			else if (s->net.is_group_probed || !apus_wire_peer_is_apus(&s->peer))
 				return false;
 		}
 	}

@@ -140,13 +140,6 @@ static void destroy_log(struct apus_ctl_shm *s, struct apus_ctl_shm_log *log)
 	free(log);
 }
 
-static bool reads_huge_logs(const struct apus_participant *p, const struct apus_ctl_shm_route *r)
-{
-	const struct apus_ctl_endpoint *reader = apus_ctl_graph_endpoint(p->graph, &r->reader);
-
-	return reader && reader->participant->record.features & APUS_WIRE_FEATURE_HUGE_LOGS;
-}
-
 /* Huge pages are resident from the start, and the host has reserved them for all its programs. Unless they
  * are required, a writer with nothing declared and a sleeping worker therefore leaves them alone.
  * A match has no caller that could fail, and the network would serve it worse than small pages do. */
@@ -159,16 +152,15 @@ static bool map_huge_log(const struct apus_participant *p, const struct apus_ctl
 	if (p->config.memory_hugepages == APUS_CTL_HUGE_OFF || bytes < HUGE_MIN_BYTES ||
 	    (is_lazy && !is_required))
 		return false;
-	if (reads_huge_logs(p, r) && apus_shm_segment_create_huge(bytes, &log->huge)) {
+	if (apus_shm_segment_create_huge(bytes, &log->huge)) {
 		log->fd = log->huge.fd;
 		return true;
 	}
 	if (is_required)
 		apus_warn(
-			"writer \"%s\": memory.hugepages is on, but a log of %zu KiB lies on small pages: %s",
-			r->owner->topic, bytes >> 10,
-			reads_huge_logs(p, r) ? "too few huge pages are free; raise vm.nr_hugepages"
-					      : "its reader runs Apus 0.7");
+			"writer \"%s\": memory.hugepages is on, but a log of %zu KiB lies on small pages: "
+			"too few huge pages are free; raise vm.nr_hugepages",
+			r->owner->topic, bytes >> 10);
 	return false;
 }
 
@@ -251,7 +243,6 @@ static struct apus_ctl_shm_log *find_log(const struct apus_participant *p,
 	for (const struct apus_ctl_shm_route *other = NULL;
 	     !p->security && (other = apus_ctl_shm_next_route(p->shm, &r->writer, other));)
 		if (other->log && other->log->bits != UINT64_MAX &&
-		    (!other->log->huge.base || reads_huge_logs(p, r)) &&
 		    other->log->terms.capacity > least.last_cell)
 			return other->log;
 	return NULL;

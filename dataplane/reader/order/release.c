@@ -218,7 +218,7 @@ void apus_dp_order_match(struct apus_dp_reader_state *s)
 	struct apus_dp_reader_state **link;
 
 	if (!apus_dp_subscriber_is_ordered(subscriber) || !s->reliable || !s->publisher.value ||
-	    !apus_wire_peer_is_current(&s->peer) || s->durable.is_on || s->reader->durable.resumes)
+	    !apus_wire_peer_is_apus(&s->peer) || s->durable.is_on || s->reader->durable.resumes)
 		return;
 	subscriber->order.worker = s->reader->worker;
 	subscriber->order.timer.fn = on_timer;

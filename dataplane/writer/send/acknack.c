@@ -109,7 +109,7 @@ static void acknowledge(struct apus_dp_writer *w, struct apus_dp_writer_state *s
 }
 
 /* An ACKNACK without the final flag is answered, because the reader may lack its first HEARTBEAT. An answer to
- * a prompt repeat would start an endless exchange (standard/awaits-tally, standard/limited-tally). */
+ * a prompt repeat would start an endless exchange (test_prompt_repeat in test_answer.c). */
 static bool wants_answer(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
 			 const struct apus_wire_acknack *a, struct apus_mono now)
 {

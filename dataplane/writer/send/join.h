@@ -8,7 +8,7 @@
 /** True if a reader echoes probes, and can be told to leave its group. */
 static inline bool apus_dp_has_modes(const struct apus_dp_writer_state *s)
 {
-	return apus_wire_peer_is_current(&s->match->peer);
+	return apus_wire_peer_is_apus(&s->match->peer);
 }
 
 /** True if a late reader lacks more of the history than a first window. */

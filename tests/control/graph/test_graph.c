@@ -669,10 +669,10 @@ static void a_freed_place_goes_to_whoever_went_without(void **state)
 static void count_warning(void *count, enum apus_log_level level, const char *text)
 {
 	(void)level;
-	*(int *)count += strstr(text, "before 0.7") != NULL;
+	*(int *)count += strstr(text, "before 0.8") != NULL;
 }
 
-static void a_store_before_0_7_is_refused_with_one_warning(void **state)
+static void a_store_before_0_8_is_refused_with_one_warning(void **state)
 {
 	struct apus_ctl_graph_config config = fixture_config();
 	struct apus_ctl_graph *g = fixture_graph(&config);
@@ -681,8 +681,7 @@ static void a_store_before_0_7_is_refused_with_one_warning(void **state)
 
 	(void)state;
 	strcpy(old.name, APUS_STORE_NAME);
-	old.features = APUS_WIRE_FEATURES;
-	old.product = APUS_WIRE_PRODUCT(0, 6, 0);
+	old.features = 0x1215f1; /* those of 0.7 */
 	apus_log_flush();
 	apus_set_log_handler(count_warning, &warnings, APUS_LOG_WARNING);
 	for (int i = 0; i < 3; i++)
@@ -691,7 +690,7 @@ static void a_store_before_0_7_is_refused_with_one_warning(void **state)
 	apus_set_log_handler(NULL, NULL, APUS_LOG_WARNING);
 	assert_int_equal(warnings, 1);
 	assert_null(apus_ctl_graph_participant(g, &old.prefix));
-	old.product = APUS_WIRE_PRODUCT(0, 7, 0);
+	old.features = APUS_WIRE_FEATURES;
 	assert_int_equal(fixture_announce(g, &old, true, NULL), APUS_CTL_ADMITTED);
 	apus_ctl_graph_destroy(g);
 }
@@ -994,7 +993,7 @@ int main(void)
 		cmocka_unit_test(contradictions_are_refused_on_the_spot),
 		cmocka_unit_test(an_endpoint_keeps_its_kind_and_names),
 		cmocka_unit_test(a_freed_place_goes_to_whoever_went_without),
-		cmocka_unit_test(a_store_before_0_7_is_refused_with_one_warning),
+		cmocka_unit_test(a_store_before_0_8_is_refused_with_one_warning),
 		cmocka_unit_test(a_latecomer_takes_what_it_has_room_for),
 		cmocka_unit_test(incompatible_qos_is_counted_once_a_version),
 		cmocka_unit_test(incompatible_qos_of_our_own_is_counted_once_a_version),

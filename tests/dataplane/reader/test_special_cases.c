@@ -606,7 +606,8 @@ static void a_store_replaces_no_sample_of_another_vendor(void **)
 	struct apus_dp_latest *latest;
 
 	e.reader_snapshot->match[0].depth = 1;
-	e.reader_snapshot->match[0].peer.vendor = APUS_WIRE_VENDOR_FASTDDS;
+	e.reader_snapshot->match[0].peer =
+		(struct apus_wire_peer){.vendor = APUS_WIRE_VENDOR_FASTDDS};
 	match_second_writer();
 	s = e.reader->matches[1];
 	stored.related_writer = s->guid;

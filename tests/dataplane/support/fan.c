@@ -112,7 +112,7 @@ void fan_join(struct fan *fan, uint32_t i)
 	s->filter = fan->predicates[i];
 	s->match_count = 1;
 	s->match[0] = (struct apus_dp_writer_match){.guid = fan->writer->config.guid,
-						    .peer = {.vendor = APUS_WIRE_VENDOR},
+						    .peer = {.features = APUS_WIRE_FEATURES_BASIC},
 						    .match_id = i + 1,
 						    .local = true,
 						    .reliable = fan->writer->config.reliable,
@@ -243,12 +243,13 @@ static void publish(struct fan *fan, fan_expression_fn *expression)
 		to.ip[13] = (uint8_t)(address >> 16);
 		to.ip[14] = (uint8_t)(address >> 8);
 		to.ip[15] = (uint8_t)address;
-		fan->snapshot->match[i] =
-			(struct apus_dp_reader_match){.guid = guid_of(i),
-						      .peer = {.vendor = APUS_WIRE_VENDOR},
-						      .match_id = i + 1,
-						      .reliable = is_reliable(fan, i),
-						      .unicast = to};
+		fan->snapshot->match[i] = (struct apus_dp_reader_match){
+			.guid = guid_of(i),
+			.peer = {.features =
+					 fan->is_apus || fan->local ? APUS_WIRE_FEATURES_BASIC : 0},
+			.match_id = i + 1,
+			.reliable = is_reliable(fan, i),
+			.unicast = to};
 		if (fan->local) {
 			fan->snapshot->match[i].guid = local_guid_of(i);
 			fan->snapshot->match[i].unicast.family = 0;
@@ -289,6 +290,7 @@ void fan_init(struct fan *fan, uint32_t count, fan_expression_fn *expression, vo
 	fan->user = user;
 	fan->local = options->local;
 	fan->unaware = options->unaware;
+	fan->is_apus = options->is_apus;
 	/* Relaxed: one thread. */
 	atomic_store_explicit(&fan->epoch.current, 1, memory_order_relaxed);
 	fan->now.ns = ((apus_mono_now().ns + APUS_NS_PER_SEC) / CYCLE_NS + 1) * CYCLE_NS;

@@ -19,6 +19,7 @@ struct apus_ctl_filter_term;
 
 struct fan_options {
 	bool reliable;
+	bool is_apus;   /* the readers; else they are another vendor's */
 	uint32_t depth; /* 0: KEEP_ALL */
 	uint32_t max_samples;
 	uint32_t per_address; /* readers that share an address; 0 stands for 1 */
@@ -37,7 +38,7 @@ struct fan {
 	struct apus_dp_writer_snapshot *snapshot;
 	struct apus_dp_reader **readers; /* local ones */
 	struct apus_dp_reader_snapshot **reader_snapshots;
-	bool local, unaware;
+	bool local, unaware, is_apus;
 	struct apus_dp_filter_index *index;
 	struct apus_dp_predicate **predicates;
 	struct apus_ctl_filter_term *terms;

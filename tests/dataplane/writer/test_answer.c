@@ -226,6 +226,29 @@ static void test_heartbeats_follow_progress(void **state)
 	close_writer();
 }
 
+/* Sends an ACKNACK for everything without the final flag. Returns true if the writer answers. */
+static bool is_answered(void)
+{
+	const struct apus_wire_acknack a = {.set = {.base = SAMPLES + 1}, .count = ++ack_counts[0]};
+
+	pair.a_to_b.head = pair.a_to_b.tail;
+	apus_dp_worker_take_turn(pair.a.worker);
+	apus_dp_writer_acknack(ends.writer, &ends.writer_snapshot->match[0].guid, &a, NULL,
+			       pair.now);
+	apus_dp_worker_end_turn(pair.a.worker);
+	return pair.a_to_b.head != pair.a_to_b.tail;
+}
+
+static void test_prompt_repeat(void **)
+{
+	open_writer(&(struct setup){});
+	assert_true(is_answered());
+	assert_false(is_answered());
+	pass(100 * MS);
+	assert_true(is_answered());
+	close_writer();
+}
+
 static void test_no_suppression(void **state)
 {
 	static const struct setup o = {0};
@@ -492,6 +515,7 @@ int main(void)
 		cmocka_unit_test(test_at_once),
 		cmocka_unit_test(test_late_asker),
 		cmocka_unit_test(test_heartbeats_follow_progress),
+		cmocka_unit_test(test_prompt_repeat),
 		cmocka_unit_test(test_no_suppression),
 		cmocka_unit_test(test_nonsense),
 		cmocka_unit_test(test_group),

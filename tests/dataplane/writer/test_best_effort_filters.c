@@ -208,7 +208,7 @@ static void stream(uint32_t loss, const struct fan_options *o, uint64_t with_see
 
 static void best_effort_writer(void **state)
 {
-	struct fan_options o = {.depth = 300, .max_samples = 300};
+	struct fan_options o = {.is_apus = true, .depth = 300, .max_samples = 300};
 
 	(void)state;
 	stream(0, &o, 1);
@@ -221,7 +221,8 @@ static void best_effort_writer(void **state)
 
 static void sharing_addresses(void **state)
 {
-	struct fan_options o = {.depth = 300, .max_samples = 300, .per_address = 3};
+	struct fan_options o = {
+		.is_apus = true, .depth = 300, .max_samples = 300, .per_address = 3};
 
 	(void)state;
 	stream(0, &o, 1);
@@ -234,8 +235,11 @@ static void sharing_addresses(void **state)
 /* A reliable reader that is not served yet would believe a GAP for all: there is none. */
 static void reliable_writer(void **state)
 {
-	struct fan_options o = {
-		.reliable = true, .depth = 300, .max_samples = 300, .best_effort_every = 2};
+	struct fan_options o = {.is_apus = true,
+				.reliable = true,
+				.depth = 300,
+				.max_samples = 300,
+				.best_effort_every = 2};
 
 	(void)state;
 	stream(0, &o, 1);
@@ -258,7 +262,8 @@ static const char *one_value(void *user, uint32_t r, char text[128])
 /* However much was left out, and for how many readers behind the address. */
 static void one_gap_one_datagram(void **state)
 {
-	const struct fan_options o = {.depth = 1, .max_samples = 16, .per_address = READERS};
+	const struct fan_options o = {
+		.is_apus = true, .depth = 1, .max_samples = 16, .per_address = READERS};
 
 	(void)state;
 	memset(accepted, 0, sizeof(accepted));

@@ -283,7 +283,7 @@ static void a_gap_is_split_at_the_match(void **)
 {
 	const struct sent *gap;
 
-	begin(1, no_filter, (struct fan_options){.reliable = true, .depth = 1});
+	begin(1, no_filter, (struct fan_options){.is_apus = true, .reliable = true, .depth = 1});
 	fan.writer->config.transient_local = true;
 	assert_int_equal(fan_write(&fan, "BLUE", 1), 0);
 	write_x(2);
@@ -421,7 +421,7 @@ static void a_reader_that_moves_gets_its_final_tally(void **)
 {
 	uint32_t finals = 0;
 
-	begin(1, no_filter, (struct fan_options){.depth = 1});
+	begin(1, no_filter, (struct fan_options){.is_apus = true, .depth = 1});
 	write_x(1);
 	fan.snapshot->match[0].unicast = elsewhere();
 	adopt();
@@ -444,7 +444,7 @@ static void the_last_tallies_count_the_history_that_passes(void **)
 {
 	int64_t passed[5] = {0}; /* by the tally's end */
 
-	begin(1, by_sign, (struct fan_options){.reliable = true});
+	begin(1, by_sign, (struct fan_options){.is_apus = true, .reliable = true});
 	fan.writer->config.transient_local = true;
 	write_x(1);
 	write_x(-1);
@@ -463,7 +463,7 @@ static void the_last_tally_of_a_filter_survives_a_lost_datagram(void **)
 {
 	uint64_t first = 0, last = 0;
 
-	begin(1, by_sign, (struct fan_options){.reliable = true});
+	begin(1, by_sign, (struct fan_options){.is_apus = true, .reliable = true});
 	write_x(1);
 	leave();
 	for (const struct sent *m = NULL; (m = next_sent(m, APUS_WIRE_TALLY));) {
@@ -475,7 +475,7 @@ static void the_last_tally_of_a_filter_survives_a_lost_datagram(void **)
 
 static void the_last_tally_also_goes_to_the_control_thread_of_a_reader_that_lags(void **)
 {
-	begin(2, no_filter, (struct fan_options){.reliable = true});
+	begin(2, no_filter, (struct fan_options){.is_apus = true, .reliable = true});
 	for (uint32_t i = 0; i < fan.count; i++)
 		fan.snapshot->match[i].metatraffic = elsewhere();
 	adopt();
@@ -502,7 +502,7 @@ static void reply_to_both(void)
 {
 	struct apus_dp_writer_config config;
 
-	begin(2, no_filter, (struct fan_options){.reliable = true});
+	begin(2, no_filter, (struct fan_options){.is_apus = true, .reliable = true});
 	config = fan.writer->config;
 	config.role = APUS_DP_WRITES_REPLIES;
 	config.directed = true;

@@ -5,6 +5,7 @@
  * faults and outages. The filter rejects a negative x. The reader has room for every sample.
  */
 #include "control/filter/filter.h"
+#include "dataplane/writer/internal.h"
 #include "tests/dataplane/support/wire_pair.h"
 
 #include <setjmp.h>
@@ -259,9 +260,10 @@ static void incomplete_samples_are_lost(void **)
 		.depth = 1, .max_samples = 8, .assembly_max = places, .blob_bytes = 60000};
 	received = 0;
 	wire_pair_init_as(&pair, 1, 0x01ee, 1344);
-	pair.b.peer.features = 0; /* the writer skips nothing */
 	wire_endpoints_init(&pair, &ends, &options);
 	wire_match(&pair, &ends, true, &options);
+	ends.writer->readers.states[0].rules = APUS_DP_RULES_NONE; /* the writer skips nothing */
+	apus_dp_writer_derive(ends.writer, NULL);
 	wire_set(&pair, 50, 0, 0);
 	for (passed = 0; passed < 30; passed++) {
 		assert_int_equal(wire_write_blob(&pair, &ends, 60000), 0);

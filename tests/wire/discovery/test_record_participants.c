@@ -349,9 +349,9 @@ static void test_only_apus_has_features(void **state)
 	assert_int_equal(features_with(APUS_WIRE_VENDOR_CYCLONE, 4), 0);
 	assert_int_equal(features_with(APUS_WIRE_VENDOR, 0), 0);
 	assert_int_equal(features_with(APUS_WIRE_VENDOR, 4), 0x01121571);
-	assert_true(apus_wire_is_current(APUS_WIRE_VENDOR, APUS_WIRE_PRODUCT(0, 7, 0), 0x121571));
-	assert_false(apus_wire_is_current(APUS_WIRE_VENDOR, APUS_WIRE_PRODUCT(0, 6, 0), 0x121571));
-	assert_false(apus_wire_is_current(APUS_WIRE_VENDOR, 0, 0x1571));
+	assert_true(apus_wire_is_current(APUS_WIRE_VENDOR, 0x1121571));
+	assert_false(apus_wire_is_current(APUS_WIRE_VENDOR, 0x1215f1)); /* release 0.7 */
+	assert_false(apus_wire_is_current(APUS_WIRE_VENDOR_CYCLONE, APUS_WIRE_FEATURES));
 	record.version_major = 2;
 	bytes = apus_wire_participant_encode(&record, payload, sizeof(payload));
 	assert_true(bytes > 0);
