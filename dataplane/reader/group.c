@@ -6,6 +6,8 @@
  * A group set is named by its publisher and the group number it began with. It is complete when every writer
  * of that publisher that any reader here is matched with has *passed* it: ended its part, or shown by a later
  * group number that it has none. One writer's part broken breaks all of it.
+ *
+ * A reader that joins or leaves during a set has no part in it, and so costs the other readers nothing.
  */
 #include "dataplane/reader/group.h"
 
@@ -22,6 +24,11 @@ static bool same_publisher(const struct apus_dp_reader_state *a,
 	       apus_prefix_equal(&a->prefix, &b->prefix);
 }
 
+static bool takes_part(const struct apus_dp_reader *r)
+{
+	return r->inbox.sets && !r->durable.catchup.is_ending;
+}
+
 /* The subscriber's match behind `s` (NULL: its first) with a writer of the publisher of `of`. */
 static struct apus_dp_reader_state *next_state(const struct apus_dp_reader_state *of,
 					       const struct apus_dp_reader_state *s)
@@ -29,7 +36,7 @@ static struct apus_dp_reader_state *next_state(const struct apus_dp_reader_state
 	const struct apus_dp_reader *r = s ? s->reader : of->reader->config.subscriber->first;
 
 	for (uint32_t slot = s ? s->slot + 1 : 0; r; r = r->group.next, slot = 0)
-		for (; r->inbox.sets && slot < r->states_used; slot++)
+		for (; takes_part(r) && slot < r->states_used; slot++)
 			if (r->states[slot]->match_id && same_publisher(r->states[slot], of))
 				return r->states[slot];
 	return NULL;
@@ -41,6 +48,14 @@ static struct apus_dp_set *set_of(const struct apus_dp_reader_state *s)
 }
 
 /* ---- coherent sets -------------------------------------------------------------------------- */
+
+/* True if the open set of a match began before that match. After an outage or a loss, the reader should have had
+ * the beginning. So should a durable reader that gets its history together with the other readers. */
+static bool has_joined_during(const struct apus_dp_reader_state *s)
+{
+	return set_of(s)->first < s->began && !s->resumed.counted_end && !s->net.window.lost_end &&
+	       (!s->reader->config.transient_local || s->reader->inbox.is_latecomer);
+}
 
 /* Settles a part if it has ended; is_broken: as incomplete. */
 static void settle(struct apus_dp_reader_state *s, bool is_broken, struct apus_mono now)
@@ -82,7 +97,7 @@ static int progress(const struct apus_dp_reader_state *of, apus_seq group)
 	g->awaited.count = 0;
 	for (struct apus_dp_reader_state *s = NULL; (s = next_state(of, s));) {
 		const struct apus_dp_set *set = set_of(s);
-		bool part = set->first && set->group == group;
+		bool part = set->first && set->group == group && !has_joined_during(s);
 
 		if (s->group_broken == group || (part && set->broken))
 			return -1;
@@ -112,8 +127,8 @@ bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
 	struct apus_dp_set *set = set_of(s);
 	int done;
 
-	if (set->group <= 0)
-		return true; /* its writer does not count for a group */
+	if (set->group <= 0 || has_joined_during(s))
+		return true; /* the set is no part of a group's */
 	if (!set->broken && is_awaited(s, set->group) && --r->config.subscriber->awaited.count)
 		return false;
 	done = progress(s, set->group);
@@ -130,13 +145,22 @@ bool apus_dp_group_end(void *context, uint32_t slot, struct apus_mono now)
 	return true;
 }
 
+/* Settles the sets of the publisher of `s` that no longer wait. Returns false if one still does. */
+static bool settle_waiting(const struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	struct apus_dp_reader_state *t;
+
+	while ((t = earliest_waiting(s)) && apus_dp_group_end(t->reader, t->slot, now))
+		settle(t, false, now);
+	return !t;
+}
+
 void apus_dp_group_passed(struct apus_dp_reader_state *s, const struct apus_dp_marks *marks,
 			  struct apus_mono now)
 {
 	struct apus_dp_subscriber *g = s->reader->config.subscriber;
 	const apus_seq before = s->group_passed;
 	apus_seq passed = marks->group_seq;
-	struct apus_dp_reader_state *t;
 
 	if (!s->reader->inbox.options.group_end)
 		return;
@@ -152,9 +176,7 @@ void apus_dp_group_passed(struct apus_dp_reader_state *s, const struct apus_dp_m
 	if (is_awaited(s, INT64_MAX))
 		return;
 	/* Sets of the same publisher may have waited for what this writer has just shown. */
-	while ((t = earliest_waiting(s)) && apus_dp_group_end(t->reader, t->slot, now))
-		settle(t, false, now);
-	if (!t)
+	if (settle_waiting(s, now))
 		g->awaited = (struct apus_dp_awaited){s, INT64_MAX, 1};
 }
 
@@ -197,6 +219,10 @@ void apus_dp_group_unmatch(struct apus_dp_reader_state *s, struct apus_mono now)
 	g->may_have_sets = g->may_have_sets && has_sets(g);
 	if (!g->may_have_sets)
 		return;
+	if (!takes_part(s->reader)) {
+		(void)settle_waiting(s, now);
+		return;
+	}
 	part = set_of(s)->first ? set_of(s)->group : 0;
 	for (struct apus_dp_reader_state *t = NULL; (t = next_state(s, t));) {
 		struct apus_dp_set *set = set_of(t);

@@ -68,7 +68,8 @@ void apus_dp_group_passed(struct apus_dp_reader_state *state, const struct apus_
 /** The merged change `number` is due, but the set before it still waits. A writer whose next change comes later has
  *  ended that set, although its marker may be lost. */
 void apus_dp_group_overtake(struct apus_dp_reader_state *s, apus_seq number, struct apus_mono now);
-/** A match ends: sets of its publisher that it has not passed can never be complete. */
+/** A match ends: sets of its publisher that it has not passed can never be complete, unless its reader is
+ *  being deleted. */
 void apus_dp_group_unmatch(struct apus_dp_reader_state *state, struct apus_mono now);
 /** The readers that have something, as apus_subscriber_readers(); apus_dp_reader_config.user of each. Returns
  *  their number. It visits the active readers (roster.h) once. With ordered access an entry takes O(log n). */

@@ -27,6 +27,8 @@ static void take_out(struct apus_dp_reader *r)
 void apus_dp_roster_join(struct apus_dp_reader *r)
 {
 	APUS_DLIST_PUSH(r->config.subscriber->first, r, group.next, group.link);
+	r->inbox.is_latecomer =
+		r->config.subscriber->stamp > 1 || r->config.subscriber->may_have_sets;
 	r->events.is_inactive = !r->config.sink;
 	apus_dp_roster_activate(r);
 }

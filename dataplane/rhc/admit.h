@@ -209,6 +209,7 @@ struct apus_dp_inbox {
 	/* Rejects a canonical key if the filter rejects every sample with that key. May be NULL. */
 	const struct apus_dp_predicate *key_filter;
 	struct apus_dp_set *sets; /* by match slot; NULL unless coherent */
+	bool is_latecomer;        /* its subscriber has had samples before it; reader/group.c */
 	uint64_t lapsed; /* entries that time, a departure or a filter change has made readable */
 	struct apus_dp_inbox_options options;
 	struct apus_dp_block block; /* of `peers` and `sets` */

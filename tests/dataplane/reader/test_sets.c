@@ -110,17 +110,23 @@ static void open_readers(const struct setting *o)
 	}
 }
 
+static void close_reader(int r)
+{
+	apus_dp_worker_take_turn(p.b.worker);
+	apus_dp_worker_remove_reader(p.b.worker, reader[r]);
+	apus_dp_worker_end_turn(p.b.worker);
+	assert_int_equal(reader[r]->inbox.history.withheld_count, 0);
+	apus_dp_reader_destroy(reader[r]);
+	free(snapshot[r]);
+	snapshot[r] = NULL;
+	reader[r] = NULL;
+}
+
 static void close_readers(void)
 {
-	for (int r = 0; r < READERS; r++) {
-		apus_dp_worker_take_turn(p.b.worker);
-		apus_dp_worker_remove_reader(p.b.worker, reader[r]);
-		apus_dp_worker_end_turn(p.b.worker);
-		assert_int_equal(reader[r]->inbox.history.withheld_count, 0);
-		apus_dp_reader_destroy(reader[r]);
-		free(snapshot[r]);
-		snapshot[r] = NULL;
-	}
+	for (int r = 0; r < READERS; r++)
+		if (reader[r])
+			close_reader(r);
 	wire_pair_fini(&p);
 }
 
@@ -459,6 +465,52 @@ static void a_group_set_breaks_as_a_whole(void **state)
 	close_readers();
 }
 
+static void a_reader_that_leaves_costs_the_other_no_set(void **)
+{
+	for (int has_ended = 0; has_ended < 2; has_ended++) {
+		open_readers(&group);
+		say(0, 1, "RED", 0, 1, 1, 1);
+		say(1, 1, "BLUE", 0, 1, 1, 2);
+		if (has_ended)
+			say(0, 2, NULL, 0, END, 1, 3);
+		NOTHING(0);
+		close_reader(1);
+		if (!has_ended)
+			say(0, 2, NULL, 0, END, 1, 3);
+		EXPECT(0, 1);
+		close_readers();
+	}
+}
+
+static void a_reader_that_joins_costs_the_other_no_set(void **)
+{
+	for (int is_first = 0; is_first < 2; is_first++) {
+		open_readers(&group);
+		match(1, 0, true);
+		say(0, 1, "RED", 0, 1, 1, 1);
+		match(1, 1 << 1, true);
+		reader[1]->matches[0]->net.window.heartbeat_seen = false;
+		send_heartbeat(1, 2, 1);
+		say(1, 2, "BLUE", 0, 1, 1, 3);
+		if (is_first)
+			say(0, 2, NULL, 0, END, 1, 4);
+		say(1, 3, NULL, 0, END, 1, 5);
+		if (!is_first)
+			say(0, 2, NULL, 0, END, 1, 4);
+		EXPECT(0, 1);
+		NOTHING(1);
+		/* From the next set on, each waits for the other. */
+		say(0, 3, "RED", 0, 3, 6, 6);
+		say(1, 4, "BLUE", 0, 4, 6, 7);
+		say(0, 4, NULL, 0, END, 6, 8);
+		NOTHING(0);
+		say(1, 5, NULL, 0, END, 6, 9);
+		EXPECT(0, 3);
+		EXPECT(1, 4);
+		close_readers();
+	}
+}
+
 static void a_set_breaks_after_departures_that_left_it_alone(void **)
 {
 	open_readers(&group);
@@ -706,6 +758,8 @@ int main(void)
 		cmocka_unit_test(a_departure_drops_an_open_set),
 		cmocka_unit_test(a_group_set_waits_for_all_writers),
 		cmocka_unit_test(a_group_set_breaks_as_a_whole),
+		cmocka_unit_test(a_reader_that_leaves_costs_the_other_no_set),
+		cmocka_unit_test(a_reader_that_joins_costs_the_other_no_set),
 		cmocka_unit_test(a_set_breaks_after_departures_that_left_it_alone),
 		cmocka_unit_test(a_gap_breaks_a_set_of_a_reader_without_a_filter),
 		cmocka_unit_test(best_effort_drops_a_set_without_its_last_sample),
