@@ -60,6 +60,7 @@ struct writer_state {
 	int64_t known_seq;     /**< the file had its changes up to here when it appeared */
 	int64_t elsewhere_seq; /**< the same for its stream in the other places of its partitions */
 	int64_t appeared_wall_ns;
+	int64_t follows_wall_ns; /**< see follows_ns(); 0: not known yet */
 	int64_t offset_ns;       /**< turns its source times into the store's wall clock */
 	int64_t written_wall_ns; /**< of the present change; INT64_MAX: its arrival counts */
 	int64_t deferred_seq;    /**< its changes up to here have waited for their type, */

@@ -161,10 +161,35 @@ static int64_t date_by_participant(const struct store *store, const struct apus_
 		       : INT64_MAX;
 }
 
+struct departures {
+	int64_t before_ns, latest_ns;
+};
+
+static void note_departure(void *departures, const struct origin *o)
+{
+	struct departures *d = departures;
+
+	if (o->ended_ns && o->ended_ns <= d->before_ns)
+		raise_to(&d->latest_ns, o->ended_ns);
+}
+
+/* A writer that is new to the file follows those that the store has seen to leave before it appeared. Returns when
+ * the last of them left, or INT64_MIN. */
+static int64_t follows_ns(struct store *store, struct writer_state *w)
+{
+	struct departures d = {w->appeared_wall_ns, INT64_MIN};
+
+	if (!w->follows_wall_ns && !w->known_seq)
+		database_visit_origins(&store->database, w->version, 0, note_departure, &d);
+	if (!w->follows_wall_ns)
+		w->follows_wall_ns = d.latest_ns;
+	return w->follows_wall_ns;
+}
+
 /*
  * A live change was written when it arrived, and so shows how far its writer's clock is behind. That offset dates
  * the changes that come late. Until the first live change the participant's announcement gives it, or else the
- * clocks are taken to agree.
+ * clocks are taken to agree, as far as that keeps the writer behind its predecessors.
  */
 void order_date(struct store *store, const struct source *s, const struct apus_raw_sample *change,
 		enum apus_arrival arrival)
@@ -185,6 +210,8 @@ void order_date(struct store *store, const struct source *s, const struct apus_r
 	} else if (!__builtin_add_overflow(time_ns, w->offset_ns, &wall_ns) &&
 		   (!w->is_past_history || is_clearly_before(wall_ns, arrived_ns, LATE_NS))) {
 		w->written_wall_ns = wall_ns;
+		if (!has_clock && !w->is_past_history && wall_ns < w->appeared_wall_ns)
+			raise_to(&w->written_wall_ns, follows_ns(store, w));
 	}
 }
 

@@ -5,6 +5,9 @@
  * A reader that takes identities gets the rows of every writer that has left, except for those that it has.
  * It also gets the values that have replaced another writer's, to put live writers in order. Any other
  * reader gets only the instances whose latest writer was gone, or already silent, when it joined.
+ *
+ * Another vendor's live writer may leave its history to a store, so the first kind of reader gets its rows too.
+ * The other kind gets them if the writer is known to keep none.
  */
 #include "store/replay/client.h"
 
@@ -18,6 +21,20 @@ static bool is_displaced(const struct row *row, const struct source *own)
 	       own->publication.qos.history == APUS_KEEP_LAST && own->publication.qos.depth == 1;
 }
 
+/* True for a live writer that sends its history to a new reader. */
+static bool offers_history(const struct source *s)
+{
+	return keeper_is_live(s) && s->is_of_apus;
+}
+
+/* Interop: Cyclone DDS 0.10.2 keeps no history for a TRANSIENT or PERSISTENT writer. Returns true if a reader that
+ * cannot drop duplicates has joined such a writer after the latest change of an instance. */
+static bool has_missed(const struct client *c, const struct row *latest, const struct source *s)
+{
+	return keeper_is_live(s) && s->is_of_cyclone && c->round.from_ns == 0 &&
+	       wall_now_ns() - latest->sample.reception_time_ns > session_now_ns() - c->joined_ns;
+}
+
 /* True if the reader can count on a live writer for a row. A stream's writer may have left it out. */
 static bool sends_itself(const struct client *c, const struct row *row, const struct source *own)
 {
@@ -26,7 +43,7 @@ static bool sends_itself(const struct client *c, const struct row *row, const st
 	if (!row->log && apus_guid_is_stream(&row->sample.writer) &&
 	    !(w && w->first_seq <= row->sample.seq && row->sample.seq <= w->last.seq))
 		return false;
-	return !c->round.is_whole && !is_displaced(row, own) &&
+	return !c->round.is_whole && !is_displaced(row, own) && offers_history(own) &&
 	       keeper_is_alive(c->store, own, wall_now_ns());
 }
 
@@ -50,8 +67,10 @@ static bool is_owed_by_time(const struct client *c, const struct row *row, const
 	const struct source *last = keeper_find(c->store, &latest->sample.writer);
 	const struct writer_state *w = last ? last->user : NULL;
 
-	if (row->sample.kind & APUS_DISPOSE || keeper_is_live(own) || keeper_is_live(last))
+	if (row->sample.kind & APUS_DISPOSE || (keeper_is_live(own) && !has_missed(c, latest, own)))
 		return false;
+	if (keeper_is_live(last))
+		return has_missed(c, latest, last);
 	if (!w)
 		return c->round.from_ns == 0; /* it left long ago */
 	return w->ended_ns > c->round.from_ns && w->ended_ns <= c->round.to_ns &&
@@ -121,7 +140,8 @@ static bool is_owed(const struct client *c, const struct topic_version *version,
 	if (row->log && c->takes_identities && c->requested.history != APUS_KEEP_ALL &&
 	    c->requested.ownership != APUS_EXCLUSIVE && restores_order(c, version, row))
 		return true;
-	if ((c->takes_identities ? !is_owed_by_identity(c, row, own) : keeper_is_live(own)) ||
+	if ((c->takes_identities ? !is_owed_by_identity(c, row, own)
+				 : keeper_is_live(own) && !own->is_of_cyclone) ||
 	    (received_has(c, &row->sample.writer, row->sample.seq) &&
 	     !restores_order(c, version, row)))
 		return false;
@@ -131,7 +151,7 @@ static bool is_owed(const struct client *c, const struct topic_version *version,
 	    (row->flags & ROW_LATE && c->requested.history != APUS_KEEP_ALL))
 		return false;
 	/* These rows overtake the writer's own history, which hides nothing. A search has yet to ask the reader. */
-	if (is_logged && (c->was_asked || c->phase == SEARCHING) && keeper_is_live(own))
+	if (is_logged && (c->was_asked || c->phase == SEARCHING) && offers_history(own))
 		return true;
 	latest = database_latest(d, version, row->instance);
 	/* Only source times could place a late row in front of a dispose, and a clock may be wrong. */
@@ -266,7 +286,7 @@ static bool add_row(struct client *c, const struct topic_version *version, const
 	(void)cursor;
 	if (!reports_row(c, version, row))
 		return c->phase != SEARCHING || !c->skipped.first;
-	if (row->log && c->keeps_all && !keeper_is_live(own) && is_owed_by_identity(c, row, own))
+	if (row->log && c->keeps_all && !offers_history(own) && is_owed_by_identity(c, row, own))
 		reports_cover(c, row);
 	return send_row(c, version, row, own);
 }
@@ -334,7 +354,7 @@ static void extend(void *extent, const struct origin *o)
 {
 	struct extent *e = extent;
 	const bool is_left_out = !o->depth && !apus_guid_is_stream(&o->guid) &&
-				 keeper_is_live(keeper_find(e->store, &o->guid));
+				 offers_history(keeper_find(e->store, &o->guid));
 
 	if (is_left_out && (!e->live.heard_seq || same_guid(&e->live.guid, &o->guid))) {
 		e->live = *o;

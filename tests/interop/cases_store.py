@@ -51,6 +51,7 @@ def cyclone(desk, lag_s):
     def write(key, speed):
         process.write_line(f"{key} {speed}")
         process.wait_event(lambda event: event.get("written") == speed, "the write", 40)
+    write.process = process
     return write
 
 
@@ -112,6 +113,39 @@ def history(writer):
         desk = Desk(net)
         desk.cut()
         late_value(desk, writer(desk, 0))
+
+
+@case("store/slow-successor/cyclone", extended=True)
+def slow_successor():
+    """The store cannot learn the clock, because the successor's first value comes as a repair."""
+    with Network() as net:
+        desk = Desk(net)
+        desk.correct(1, 1)
+        time.sleep(1)  # The store notes the first writer's end.
+        write = cyclone(desk, 3600)
+        write.process.wait_event(lambda event: "matched" in event, "the match", 40)
+        time.sleep(1)  # The store's reader matches too.
+        desk.cut()
+        write(1, 2)
+        write(2, 3)
+        desk.mend()
+        desk.awaits(2, 3)
+        equal(desk.speeds()[1], 2, "the value")
+
+
+@case("store/running-writer/cyclone", extended=True)
+def running_writer():
+    """The writer keeps no history, so late readers need the store."""
+    with Network() as net:
+        desk = Desk(net)
+        write = cyclone(desk, 0)
+        for key in (1, 2, 3):
+            write(key, key)
+        desk.awaits(3, 3)
+        for history in ("depth=1", "history=keep_all"):
+            late = net.apus("sub", "Tracks", *desk.idl, "--json", "--count", 3, "--timeout", 40, "--qos",
+                            f"reliability=reliable,durability=persistent,{history}")
+            equal(sorted(line["data"]["speed"] for line in late.wait()), [1, 2, 3], "the values")
 
 
 for name, function in (("cyclone", cyclone), ("apus", apus)):

@@ -269,6 +269,8 @@ static struct source *make_source(const struct apus_graph_event *event)
 	s->unseen = apus_participant_info_unseen(event->participant);
 	s->is_of_store =
 		strncmp(event->participant->name, APUS_STORE_NAME, strlen(APUS_STORE_NAME)) == 0;
+	s->is_of_apus = strcmp(event->participant->vendor, "Apus") == 0;
+	s->is_of_cyclone = strcmp(event->participant->vendor, "Cyclone DDS") == 0;
 	s->is_of_fast_dds = strcmp(event->participant->vendor, "Fast DDS") == 0;
 	/* Fast DDS lays the types of ROS out as everyone does. */
 	s->has_dialect = s->is_of_fast_dds && !ros_owns_topic(e->topic);

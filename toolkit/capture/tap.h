@@ -28,6 +28,7 @@ struct source {
 	struct apus_guid guid;
 	struct apus_guid origin; /**< of its stream, or else its own GUID */
 	bool is_of_store;
+	bool is_of_apus, is_of_cyclone;
 	bool has_stream; /**< a stream is recorded under it, also after it has ended */
 	struct apus_unseen_time unseen; /**< of its participant */
 	struct publication publication;

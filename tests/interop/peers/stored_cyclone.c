@@ -22,6 +22,8 @@ int main(int argc, char **argv)
 	dds_delete_qos(qos);
 	while (dds_get_publication_matched_status(writer, &matched) == 0 && !matched.current_count)
 		dds_sleepfor(DDS_MSECS(10));
+	puts("{\"matched\":1}");
+	fflush(stdout);
 	for (char line[64], *at; fgets(line, sizeof(line), stdin);) {
 		Track track = {(int32_t)strtol(line, &at, 10)};
 
