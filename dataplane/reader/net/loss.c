@@ -98,8 +98,24 @@ static void end_tallies(struct apus_dp_reader_state *s)
 
 /* A writer that has never heard of a filter sends no regular tallies
  * (a_filter_that_the_writer_never_saw_holds_back_no_loss). */
+/* Another vendor's writer does not say why it skips a number. Unless the reader has asked it to leave samples out,
+ * it has replaced or dropped that sample. Discovery needs only the latest records. */
+static bool skips_only_losses(const struct apus_dp_reader_state *s)
+{
+	struct apus_dp_reader *r = s->reader;
+	const struct apus_dp_reader_snapshot *snap;
+
+	if (!s->peer.vendor || apus_wire_peer_is_apus(&s->peer) || (s->eid.value & 0xc0) == 0xc0)
+		return false;
+	/* T3: seq_cst, pairs with S1 in apus_dp_reader_publish(). A sink's filter is only there. */
+	snap = atomic_load(&r->port.snapshot);
+	return !snap->filter && !apus_dp_reader_is_selective(r) &&
+	       (r->config.sink ? &r->config.inbox : &r->inbox.options)->separation_ns <= 0;
+}
+
 void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool has_history)
 {
+	s->net.window.gaps_lose = skips_only_losses(s);
 	if (is_expected && !s->net.tallies.is_used && !s->reader->inbox.addressees)
 		begin(s, has_history && s->reliable);
 	else if (!is_expected && s->net.tallies.is_used && !s->net.tallies.is_regular)
@@ -111,6 +127,7 @@ void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool
  * the previous one (a_waiting_tally_does_not_count_what_a_new_filter_rejects). */
 void apus_dp_tally_refilter(struct apus_dp_reader_state *s)
 {
+	s->net.window.gaps_lose = false;
 	s->net.tallies.filter_from = s->net.window.next;
 	s->net.tallies.next.agreed_from = s->net.tallies.latest.agreed_from = INT64_MAX;
 }

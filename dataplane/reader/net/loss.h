@@ -47,7 +47,8 @@ struct apus_dp_tallies {
 /** Counts samples of a writer that the application will never get. */
 void apus_dp_reader_lose(struct apus_dp_reader_state *s, uint64_t count);
 
-/** A snapshot says whether the reader has a filter that the writer sends tallies for. */
+/** A snapshot says whether the reader has a filter that the writer sends tallies for. This also decides
+ *  whether the writer's GAPs mean losses. */
 void apus_dp_tally_expect(struct apus_dp_reader_state *s, bool is_expected, bool has_history);
 /** The reader's filter has changed. */
 void apus_dp_tally_refilter(struct apus_dp_reader_state *s);

@@ -187,16 +187,26 @@ void apus_dp_window_skip(struct apus_dp_window *w, apus_seq first, apus_seq end,
 		apus_dp_window_note_gap(w, first, end);
 }
 
+static void skip_gap(struct apus_dp_window *w, apus_seq first, apus_seq end,
+		     enum apus_dp_range_state state)
+{
+	const bool loses = w->gaps_lose && w->new_from && end > w->new_from;
+
+	if (!loses || first < w->new_from)
+		apus_dp_window_skip(w, first, loses ? w->new_from : end, state);
+	if (loses)
+		apus_dp_window_skip(w, apus_seq_max(first, w->new_from), end, APUS_DP_RANGE_LOST);
+}
+
 void apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 			const struct apus_wire_seqset *list, enum apus_dp_range_state state)
 {
 	if (start < 1 || list->base < start || start > APUS_DP_SEQ_MAX)
 		return;
-	apus_dp_window_skip(w, start, list->base, state);
+	skip_gap(w, start, list->base, state);
 	for (uint32_t i = 0; i < list->num_bits && i < APUS_WIRE_SET_BITS; i++)
 		if (list->base <= APUS_DP_SEQ_MAX && apus_wire_bit_test(list->bitmap, i))
-			apus_dp_window_skip(w, list->base + i, list->base + i + 1,
-					    APUS_DP_RANGE_IRRELEVANT);
+			skip_gap(w, list->base + i, list->base + i + 1, APUS_DP_RANGE_IRRELEVANT);
 }
 
 void apus_dp_window_believe(struct apus_dp_window *w, apus_seq first, apus_seq last)
@@ -306,6 +316,8 @@ struct apus_mono apus_dp_window_heartbeat(struct apus_dp_window *w, apus_seq fir
 		w->first = w->delivered_end;
 	else if (!w->heartbeat_seen || last + 1 < w->first)
 		w->first = first;
+	if (!w->heartbeat_seen || last + 1 < w->new_from)
+		w->new_from = last + 1;
 	w->heartbeat_seen = true;
 	return ask_at;
 }

@@ -102,6 +102,8 @@ struct apus_dp_window {
 		counted_end; /* no lower number counts as lost again, until a sample is delivered */
 	apus_seq lost_end;   /* no number from here to `next` may be lost */
 	apus_seq first;      /* readable: losses count from here; 0: not known yet */
+	apus_seq new_from;   /* the writer has written these numbers since its first HEARTBEAT */
+	bool gaps_lose;      /* writable: a GAP of such numbers means that they are lost */
 };
 
 /** Starts afresh. reliable: the match is; a best-effort window accepts rising numbers and counts the
@@ -181,7 +183,7 @@ void apus_dp_window_note_gap(struct apus_dp_window *w, apus_seq first, apus_seq 
 void apus_dp_window_skip(struct apus_dp_window *w, apus_seq first, apus_seq end,
 			 enum apus_dp_range_state state);
 
-/** GAP (RTPS 2.5 §8.3.7.4): the same for [start, list->base). The numbers of the list are irrelevant.
+/** GAP (RTPS 2.5 §8.3.7.4): the same for [start, list->base). The numbers of the list are irrelevant, but see `gaps_lose`.
  *  Inconsistent arguments (start < 1, base < start) are ignored. */
 void apus_dp_window_gap(struct apus_dp_window *w, apus_seq start,
 			const struct apus_wire_seqset *list, enum apus_dp_range_state state);

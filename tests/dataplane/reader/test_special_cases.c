@@ -768,6 +768,28 @@ static void discard(void *, const struct apus_dp_sink_sample *, struct apus_mono
 {
 }
 
+/* The writer has written 1 and 2 before the match, and skips all but 5 and 8. */
+static void another_vendor_skips_what_it_has_lost(void **)
+{
+	struct apus_wire_gap skipped = {.reader = e.reader->eid, .start = 1, .set.base = 5};
+
+	s->peer = (struct apus_wire_peer){.vendor = APUS_WIRE_VENDOR_CYCLONE};
+	apus_dp_tally_expect(s, false, false);
+	s->net.window.heartbeat_seen = false;
+	heartbeat(1, 2);
+	(void)apus_wire_seqset_add(&skipped.set, 6);
+	(void)apus_wire_seqset_add(&skipped.set, 7);
+	apus_dp_reader_gap(s, &skipped, p.now);
+	data(5);
+	data(8);
+	assert_int_equal(delivered(), 2);
+	assert_int_equal(lost_on_the_way(e.reader), 4);
+	apus_dp_tally_refilter(s);
+	gap(9, 11, false);
+	assert_int_equal(s->net.window.next, 11);
+	assert_int_equal(lost_on_the_way(e.reader), 4);
+}
+
 /* A writer of discovery replaces its records, and the reader needs only the latest. */
 static void a_reader_of_discovery_loses_nothing_by_a_gap(void **)
 {
@@ -1069,6 +1091,7 @@ int main(void)
 		cmocka_unit_test(a_new_local_writer_is_asked_for_its_history),
 		cmocka_unit_test_teardown(a_ring_goes_on_behind_a_set_that_has_waited, end),
 		TEST(a_sample_without_a_source_time_is_as_new_as_its_arrival),
+		TEST(another_vendor_skips_what_it_has_lost),
 		TEST(a_reader_of_discovery_loses_nothing_by_a_gap),
 		TEST(a_request_is_not_repeated_within_the_back_off),
 		TEST(an_uncommitted_sample_is_not_acknowledged),
