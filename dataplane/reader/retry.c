@@ -13,6 +13,9 @@
 /* Room that waits for further takes is dealt out after this time at the latest. */
 #define GATHER_NS (10 * APUS_NS_PER_MS)
 
+/* Once in each such period of the clock, all waiting writers get an equal share. */
+#define ROUND_NS APUS_NS_PER_SEC
+
 /* Room for one sample at a time would cost a refusal for each take. An application that waits to
  * be told of samples does not come back by itself, so its rings are never spared. */
 static bool spares_rings(const struct apus_dp_reader *r)
@@ -92,6 +95,30 @@ static bool gathers_room(struct apus_dp_reader *r, uint32_t taken, struct apus_m
 	return true;
 }
 
+static bool is_waiting(const struct apus_dp_reader_state *s)
+{
+	if (s->shm)
+		return s->shm->is_stalled;
+	return s->reliable &&
+	       (apus_dp_window_has_missing(&s->net.window) || s->net.reports.is_full);
+}
+
+/* A writer that ends gives up on a reader that acknowledges nothing for a lease. With many writers, an application
+ * that takes large batches would leave them longer without a turn. Returns each writer's share of the promises that
+ * begin now, or 0 if no round is due. */
+static uint32_t share_of_round(const struct apus_dp_reader *r, struct apus_mono now)
+{
+	const int64_t previous_ns = r->room.promised_until.ns - PROMISE_NS;
+	const uint32_t room = apus_dp_reader_room(r);
+	uint32_t count = 0;
+
+	if (previous_ns < 0 || previous_ns / ROUND_NS == now.ns / ROUND_NS)
+		return 0;
+	APUS_DP_EACH_WRITER (s, r)
+		count += is_waiting(s);
+	return count < 2 ? 0 : room > count ? room / count : 1;
+}
+
 /* The writers get room in turns, whatever their route. A turn ends when the writer has got more than a little,
  * or when the promises lapse (scene reader/room-in-turns). A second promise of the same room is no turn. */
 void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, struct apus_mono now)
@@ -101,6 +128,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, str
 			    !apus_dp_reader_shares(reader, now);
 	const bool spare = taken && !lapses && spares_rings(reader);
 	bool waits = false, is_dealt_out = false;
+	uint32_t share;
 
 	if (!reader->room.any_refused ||
 	    (spare && reader->room.shm_spared && reader->match_count == 1) ||
@@ -114,6 +142,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, str
 
 		promise(s, apus_seq_min(s->promised_end - s->net.window.next, s->promised), now);
 	}
+	share = lapses ? share_of_round(reader, now) : 0;
 	if (lapses)
 		reader->room.promised_until = apus_mono_add(now, PROMISE_NS);
 	for (uint32_t i = reader->room.turn, end = i + reader->match_count; i < end; i++) {
@@ -124,6 +153,7 @@ void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, str
 			waits = true;
 			break;
 		}
+		reader->matches[i % reader->match_count]->share = share;
 		waits |= serve(reader->matches[i % reader->match_count], spare, !lapses, now);
 		left = apus_dp_reader_room(reader) - reader->room.promised;
 		got -= left;

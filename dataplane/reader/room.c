@@ -21,7 +21,8 @@ uint32_t apus_dp_reader_room(const struct apus_dp_reader *reader)
 /* Promises bind less as the history runs low, so that the application never waits for idle or distant
  * writers (scene reader/promises-yield). A writer on this host may then fill half of the history,
  * but not its only place (scene reader/one-place). If each take empties the history, the quickest writer would always
- * win, so one promise to a writer that it has overtaken is firm (test_each_writer_gets_a_share). */
+ * win, so one promise to a writer that it has overtaken is firm (test_each_writer_gets_a_share).
+ * In a round of equal shares (retry.c), all promises are. */
 uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	const struct apus_dp_reader *r = s->reader;
@@ -31,6 +32,8 @@ uint32_t apus_dp_reader_room_for(const struct apus_dp_reader_state *s, struct ap
 		others && r->room.firm && r->room.firm != s ? r->room.firm->promised : 0;
 	const int64_t least = apus_seq_max(room - firm - apus_dp_reader_waiting(r), 0);
 
+	if (s->share && apus_dp_reader_shares(r, now))
+		return (uint32_t)apus_seq_min(apus_seq_max(room - others, 0), s->share);
 	return (uint32_t)apus_seq_max(room - others,
 				      s->local || s->shm ? (least + (room > 1)) / 2 : least);
 }

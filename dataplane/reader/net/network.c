@@ -128,6 +128,13 @@ static APUS_ALWAYS_INLINE uint32_t deliver(struct apus_dp_reader_state *s,
 	return examined;
 }
 
+/* In a round of equal shares (retry.c), a writer's held samples must not take the room of the other writers. */
+static bool has_had_share(const struct apus_dp_reader_state *s, struct apus_mono now)
+{
+	return APUS_UNLIKELY(s->share) && s->promised && s->net.window.next >= s->promised_end &&
+	       apus_dp_reader_shares(s->reader, now);
+}
+
 void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	for (struct apus_dp_held *h;
@@ -136,7 +143,13 @@ void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mo
 
 		s->reader->held.count--;
 		s->reader->held.bytes -= h->arrival.payload_bytes;
-		deliver(s, apus_dp_run_of(&h->arrival, &lone), NULL, now);
+		if (has_had_share(s, now)) {
+			apus_dp_slot_release_ref(s->reader, h->arrival.slot_ref);
+			apus_dp_window_refuse(&s->net.window, h->arrival.seq);
+			s->reader->room.any_refused = true;
+		} else {
+			deliver(s, apus_dp_run_of(&h->arrival, &lone), NULL, now);
+		}
 		apus_dp_free_list_put(&s->reader->held.pool, h);
 	}
 	if (s->net.assemblies)

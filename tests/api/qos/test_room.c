@@ -102,6 +102,54 @@ static void test_each_writer_gets_a_share(void **)
 	}
 }
 
+/* A writer that ends would give up if it had to wait for a batch of its own. */
+static void test_each_writer_gets_a_part_of_a_slow_batch(void **)
+{
+	enum { WRITERS = 12, LENGTH = 256 };
+	struct apus_qos qos;
+	const struct apus_writer_options wo = {sizeof(wo), "Room", &mark_type, .qos = &qos};
+	const struct apus_reader_options ro = {sizeof(ro), "Room", &mark_type, .qos = &qos};
+
+	for (int shares = 0; shares < 2; shares++) {
+		const int64_t end = route_now() + 60 * SEC;
+		struct apus_writer *writers[WRITERS];
+		struct mark marks[LENGTH];
+		struct apus_reader *r;
+		struct route_pair p;
+		uint32_t seen = 0, loans;
+
+		route_open(&p, shares ? ROUTE_SHM : ROUTE_UDP, DOMAIN,
+			   (const char *[]){"writer.linger", "0ns", NULL});
+		apus_qos_writer_default(&qos);
+		qos.history = APUS_KEEP_ALL;
+		for (uint32_t i = 0; i < WRITERS; i++)
+			assert_int_equal(apus_writer_new(p.w, &wo, &writers[i]), 0);
+		qos.max_samples = qos.max_samples_per_instance = LENGTH;
+		assert_int_equal(apus_reader_new(p.r, &ro, &r), 0);
+		for (uint32_t i = 0; i < WRITERS; i++)
+			route_match(&p, writers[i], 1, r, WRITERS);
+		for (uint32_t n = 0; n < WRITERS * BACKLOG; n++)
+			assert_int_equal(
+				apus_write(writers[n / BACKLOG], &(struct mark){n / BACKLOG}), 0);
+		for (int batch = 0; batch < 3; batch++) {
+			while (apus_reader_sample_count(r, &loans) < LENGTH) {
+				assert_true(route_now() < end);
+				route_poll(&p);
+			}
+			route_settle(&p);
+			if (batch == 1)
+				usleep(1100000);
+			assert_int_equal(
+				apus_take_many(r, marks, NULL, batch < 2 ? LENGTH / 2 : LENGTH),
+				batch < 2 ? LENGTH / 2 : LENGTH);
+		}
+		for (uint32_t k = LENGTH / 2; k < LENGTH; k++)
+			seen |= 1u << marks[k].writer;
+		assert_int_equal(seen, (1u << WRITERS) - 1);
+		route_close(&p);
+	}
+}
+
 /* The writer on the network stops polling, so it fills none of the room that it is promised. No take follows
  * that would let the writer in shared memory go on. */
 static void test_an_unused_promise_lapses(void **)
@@ -143,6 +191,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_writer_gets_a_share),
+		cmocka_unit_test(test_each_writer_gets_a_part_of_a_slow_batch),
 		cmocka_unit_test(test_an_unused_promise_lapses),
 	};
 
