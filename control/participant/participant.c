@@ -132,6 +132,7 @@ static int open_worker(struct apus_participant *p, struct apus_dp_queue_config *
 		.demote_ns = is_control ? 0 : p->config.demote_ns,
 		.fragment_bytes = apus_ctl_mtu_fragment_bytes(p, is_control),
 		.linger_ns = p->config.linger_ns,
+		.lease_ns = p->config.lease_ns,
 		.linger_is_limit = apus_ctl_config_is_set(&p->config, &p->config.linger_ns),
 		.keeps_for_demoted = !apus_ctl_config_is_set(&p->config, &p->config.demote_ns),
 		.pace_bytes =
@@ -971,7 +972,7 @@ int apus_participant_create(const struct apus_config *config,
 int apus_participant_destroy(struct apus_participant *participant)
 {
 	APUS_DEFER_CANCEL;
-	char topic[APUS_WIRE_NAME_BYTES + 1] = "";
+	struct apus_ctl_loss loss;
 
 	if (!participant)
 		return 0;
@@ -980,7 +981,8 @@ int apus_participant_destroy(struct apus_participant *participant)
 	if (apus_ctl_domain_is_calling(participant))
 		return APUS_EDEADLK;
 	apus_ctl_backlog_drain(participant); /* readers ignore a writer that has ended */
-	apus_ctl_domain_delete_entities(participant, topic);
+	apus_ctl_domain_delete_entities(participant);
+	loss = participant->entities->loss;
 	for (uint32_t i = 0; i < participant->worker_count; i++)
 		while (participant->workers[i]->plain_ports)
 			apus_udp_close(participant->workers[i]->plain_ports);
@@ -989,12 +991,7 @@ int apus_participant_destroy(struct apus_participant *participant)
 	depart(participant);
 	pthread_mutex_unlock(&participant->lock);
 	close_parts(participant);
-	if (!topic[0])
-		return 0;
-	return apus_fail(
-		APUS_ELOST,
-		"writer \"%s\" has given up on samples that a reader still lacked; call apus_writer_wait_acked() first, or set writer.linger = inf",
-		topic);
+	return apus_ctl_report_loss(&loss);
 }
 
 uint32_t apus_participant_worker_count(const struct apus_participant *participant)

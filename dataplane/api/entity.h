@@ -235,16 +235,22 @@ static inline bool apus_dp_reader_is_unused(const struct apus_reader *r)
 	return atomic_load_explicit(&r->is_unused, memory_order_relaxed);
 }
 
-/** Precedes a call that shows a reader's state. Needs the worker lock. */
-static APUS_ALWAYS_INLINE void apus_dp_reader_show(struct apus_reader *r)
+/** The application uses the reader, so its matches may no longer be idle. Needs the worker lock. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_use(struct apus_reader *r)
 {
-	apus_dp_reader_fetch_left(r->dp);
 	if (APUS_LIKELY(!apus_dp_reader_is_unused(r)))
 		return;
 	/* Relaxed: firing the watch publishes it. */
 	atomic_store_explicit(&r->is_unused, false, memory_order_relaxed);
 	apus_dp_watch_fire(&r->first_use);
 	r->worker->config.reader_used(r->worker->config.control_user);
+}
+
+/** Precedes a call that shows a reader's state. Needs the worker lock. */
+static APUS_ALWAYS_INLINE void apus_dp_reader_show(struct apus_reader *r)
+{
+	apus_dp_reader_fetch_left(r->dp);
+	apus_dp_reader_use(r);
 }
 
 /** Takes the lock of the reader's worker, for a call that waits for samples or depends on the state
@@ -307,6 +313,10 @@ int apus_dp_loan_finish(struct apus_writer *w, const void *sample, uint32_t *pay
 /** api/writer_wait.c: sends what a writer that is being deleted holds, and waits (worker/ending.h). Its readers' progress
  *  moves the deadline. Returns true if one of them loses samples. No lock held. */
 bool apus_dp_end_writer(struct apus_writer *w, struct apus_mono *deadline);
+/** api/writer_wait.c: precedes the deletion of a writer. Writers that end together pass the same time. No lock held. */
+void apus_dp_begin_ending(struct apus_writer *w, struct apus_mono now);
+/** api/writer_wait.c: true if a stored writer has samples that no store has acknowledged. No worker lock held. */
+bool apus_dp_is_unstored(struct apus_writer *w);
 /** api/writer_wait.c: for such a writer that has found no room by the deadline. Returns true if its readers' progress
  *  has moved the deadline into the future. No lock held. */
 bool apus_dp_extend_linger(struct apus_writer *w, struct apus_mono began,

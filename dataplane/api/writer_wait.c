@@ -8,11 +8,9 @@
 #include "dataplane/writer/stored.h"
 #include "dataplane/writer/write.h"
 
-#include <arpa/inet.h>
-#include <stdio.h>
 #include <sys/param.h>
 
-#define BLAME_BYTES 192
+#define BLAME_BYTES APUS_DP_READER_NAME_BYTES
 
 /* Polls of full rings before a writer sleeps: longer than a polling reader takes to make room. */
 #define POLLS_BEFORE_NAP 64
@@ -48,28 +46,12 @@ struct apus_mono apus_dp_sleep_limit(const struct apus_dp_writer *dp, struct apu
 	return apus_mono_before(expiry, deadline) ? expiry : deadline;
 }
 
-/* Names the reader that holds the writer up. An Apus GUID has the process id behind the vendor. */
+/* Names the reader that holds the writer up. */
 static const char *blame(const struct apus_dp_writer *w, char text[BLAME_BYTES])
 {
 	const struct apus_dp_writer_state *s = apus_dp_writer_slowest(w);
-	char host[INET6_ADDRSTRLEN] = "this host", process[32];
-	uint32_t pid;
 
-	if (!s)
-		return "the network";
-	memcpy(&pid, s->prefix.bytes + 2, sizeof(pid));
-	if (!s->host.local && !s->host.shm && s->net.addr.family)
-		inet_ntop(s->net.addr.family,
-			  s->net.addr.ip + (s->net.addr.family == AF_INET ? 12 : 0), host,
-			  sizeof(host));
-	if (apus_wire_peer_is_apus(&s->match->peer))
-		snprintf(process, sizeof(process), "process %u", pid);
-	else
-		snprintf(process, sizeof(process), "the process with UDP port %u",
-			 s->net.addr.port);
-	snprintf(text, BLAME_BYTES, "reader " APUS_GUID_FORMAT " of %s on %s",
-		 APUS_GUID_ARGS(s->guid), process, host);
-	return text;
+	return s ? apus_dp_name_reader(s, text) : "the network";
 }
 
 int apus_dp_await_room(struct apus_writer *w, struct apus_dp_room_wait *wait)
@@ -244,6 +226,7 @@ static int end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apus_
 
 	apus_dp_worker_take_data_turn(w->worker);
 	e.began = apus_mono_now();
+	e.since = w->linger_began;
 	e.limit = apus_dp_blocking_end(APUS_INFINITE_NS, e.began);
 	if (kind == APUS_DP_FLUSH)
 		e.deadline = apus_dp_blocking_end(
@@ -263,6 +246,29 @@ static int end_writer(struct apus_writer *w, enum apus_dp_end kind, struct apus_
 	return warned;
 }
 
+void apus_dp_begin_ending(struct apus_writer *w, struct apus_mono now)
+{
+	apus_dp_writer_turn(w);
+	if (!w->linger_last || w->linger_last != w->dp->seq.sent)
+		w->linger_began = now;
+	apus_dp_worker_end_turn(w->worker);
+}
+
+bool apus_dp_is_unstored(struct apus_writer *w)
+{
+	struct apus_dp_writer *dp = w->dp;
+	bool is_unstored;
+
+	apus_dp_writer_turn(w);
+	/* apus_writer_wait_stored() clears the bytes when it has confirmed all samples. */
+	is_unstored = dp->stores.unchecked_bytes && !apus_dp_writer_is_stored(dp, dp->seq.last);
+	APUS_DP_EACH_MATCH (s, dp)
+		is_unstored &= !s->match->store_id || !apus_dp_is_reliable(s) ||
+			       apus_dp_writer_acked_by(dp, s) < dp->seq.last;
+	apus_dp_worker_end_turn(w->worker);
+	return is_unstored;
+}
+
 bool apus_dp_end_writer(struct apus_writer *w, struct apus_mono *deadline)
 {
 	return end_writer(w, APUS_DP_DELETION, deadline) & APUS_DP_REST_LOST;
@@ -273,6 +279,7 @@ static struct apus_mono progress_deadline(struct apus_writer *w, apus_seq last,
 					  struct apus_mono began)
 {
 	const struct apus_dp_ending e = {APUS_DP_DELETION, .last = last, .began = began,
+					 .since = w->linger_began,
 					 .limit = apus_dp_blocking_end(APUS_INFINITE_NS, began)};
 
 	if (w->dp->readers.shm_count)

@@ -73,6 +73,7 @@ struct apus_dp_worker_config {
 	int64_t heartbeat_ns;    /* longest heartbeat period of its writers */
 	int64_t demote_ns;       /* silence after which its writers demote a reader; 0: never */
 	int64_t linger_ns;       /* how long exit() waits for acknowledgements */
+	int64_t lease_ns;        /* the participant's; see worker/ending.c */
 	bool linger_is_limit;    /* also for readers that make progress */
 	int64_t spin_ns;         /* how long a wait may poll before it sleeps; see spin.h */
 	bool keeps_for_demoted;  /* KEEP_ALL writers drop nothing for such a reader */

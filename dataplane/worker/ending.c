@@ -8,6 +8,7 @@
 #include "dataplane/writer/log.h"
 #include "dataplane/writer/send/sender.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -22,6 +23,11 @@
 #define SLOWEST_NS_PER_BYTE (100 * APUS_NS_PER_US)
 /* A subflow can catch up without any event that ends a sleep. */
 #define LOOK_NS APUS_NS_PER_MS
+#define WAIT_FORMAT \
+	"writer \"%s\" is ending, and waits for %s, which has acknowledged nothing for 3 s; to bound the wait, set writer.linger"
+
+/* The bit in `warned_calls` of the warning that names a reader. */
+#define NAMED_READER (1 << (APUS_DP_EXIT + 1))
 
 struct rest {
 	unsigned left, awaited, loss; /* APUS_DP_REST_… */
@@ -137,20 +143,77 @@ static int64_t progress_ns(const struct apus_dp_writer *w, const struct apus_dp_
 		       MAX(s->acked_at.ns, began.ns) + sample_ns));
 }
 
-/* A reader that still answers may be at work on its latest batch, so it gets a longer pause. */
-static int64_t awaited_until_ns(const struct apus_dp_writer *w,
-				const struct apus_dp_writer_state *s, struct apus_mono began)
+/* An Apus GUID has the process id behind the vendor. */
+const char *apus_dp_name_reader(const struct apus_dp_writer_state *s,
+				char text[APUS_DP_READER_NAME_BYTES])
 {
-	const int64_t moved_ns = progress_ns(w, s, began), linger_ns = w->worker->config.linger_ns;
-	const int64_t heard_ns = MAX(s->silence.since.ns, s->net.heard.ns);
+	char host[INET6_ADDRSTRLEN] = "this host", process[32];
+	uint32_t pid;
 
-	return MIN(MAX(moved_ns, heard_ns) + linger_ns,
-		   moved_ns + MAX(linger_ns, STANDSTILL_MAX_NS));
+	memcpy(&pid, s->prefix.bytes + 2, sizeof(pid));
+	if (!s->host.local && !s->host.shm && s->net.addr.family)
+		inet_ntop(s->net.addr.family,
+			  s->net.addr.ip + (s->net.addr.family == AF_INET ? 12 : 0), host,
+			  sizeof(host));
+	if (apus_wire_peer_is_apus(&s->match->peer))
+		snprintf(process, sizeof(process), "process %u", pid);
+	else
+		snprintf(process, sizeof(process), "the process with UDP port %u",
+			 s->net.addr.port);
+	snprintf(text, APUS_DP_READER_NAME_BYTES, "reader " APUS_GUID_FORMAT " of %s on %s",
+		 APUS_GUID_ARGS(s->guid), process, host);
+	return text;
 }
 
-struct apus_mono apus_dp_progress_deadline(const struct apus_dp_writer *w,
-					   const struct apus_dp_ending *e)
+static void warn_of_wait(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			 enum apus_dp_end kind)
 {
+	char name[APUS_DP_READER_NAME_BYTES];
+
+	if (!w->topic || w->warned_calls & NAMED_READER)
+		return;
+	w->warned_calls |= NAMED_READER;
+	if (kind == APUS_DP_EXIT)
+		apus_warn_at_exit(WAIT_FORMAT, w->topic, apus_dp_name_reader(s, name));
+	else
+		apus_warn(WAIT_FORMAT, w->topic, apus_dp_name_reader(s, name));
+}
+
+/* True if only the lease limits the pauses of a reader. In this process, the thread that waits may be the one that
+ * takes. exit() waits for no such reader at all. */
+static bool is_owed_all(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+			const struct apus_dp_ending *e)
+{
+	return !w->cache.limits.depth && !s->net.awaited &&
+	       (!w->config.waits_for_stores_only || s->match->store_id) &&
+	       (e->kind == APUS_DP_EXIT || !apus_dp_is_of_process(&s->prefix));
+}
+
+/* A reader that still answers may be at work on its latest batch, so it gets a longer pause. */
+static int64_t awaited_until_ns(struct apus_dp_writer *w, const struct apus_dp_writer_state *s,
+				const struct apus_dp_ending *e, struct apus_mono now)
+{
+	const int64_t linger_ns = w->worker->config.linger_ns;
+	int64_t moved_ns = progress_ns(w, s, e->began);
+	int64_t heard_ns = MAX(moved_ns, MAX(s->silence.since.ns, s->net.heard.ns));
+	int64_t pause_ns = MAX(linger_ns, STANDSTILL_MAX_NS);
+
+	if (is_owed_all(w, s, e)) {
+		/* The writer may have been idle for longer than the lease. */
+		moved_ns = MAX(moved_ns, e->since.ns);
+		pause_ns = MAX(pause_ns, w->worker->config.lease_ns);
+		/* A long heartbeat period is not the reader's silence. */
+		if (apus_dp_writer_is_on_network(w, s) && !s->silence.asks)
+			heard_ns = now.ns;
+		if (now.ns - moved_ns >= STANDSTILL_MAX_NS && now.ns - heard_ns < linger_ns)
+			warn_of_wait(w, s, e->kind);
+	}
+	return MIN(heard_ns + linger_ns, apus_mono_add((struct apus_mono){moved_ns}, pause_ns).ns);
+}
+
+struct apus_mono apus_dp_progress_deadline(struct apus_dp_writer *w, const struct apus_dp_ending *e)
+{
+	const struct apus_mono now = apus_mono_now();
 	const apus_seq last = is_queued(w) ? INT64_MAX : e->last;
 	struct apus_mono latest = {0};
 
@@ -159,7 +222,7 @@ struct apus_mono apus_dp_progress_deadline(const struct apus_dp_writer *w,
 	APUS_DP_EACH_MATCH (s, w)
 		if (apus_dp_is_reliable(s) && !s->match->never_blocks && !s->demoted &&
 		    counts(s, e) && apus_dp_writer_acked_by(w, s) < last)
-			latest.ns = MAX(latest.ns, awaited_until_ns(w, s, e->began));
+			latest.ns = MAX(latest.ns, awaited_until_ns(w, s, e, now));
 	return apus_mono_min(latest, e->limit);
 }
 
@@ -233,8 +296,7 @@ void apus_dp_warn_of_rest(const struct apus_dp_writer *w, enum apus_dp_end kind,
 
 /* What is still awaited at this time. A job that has just begun would lose all its samples, so a mapping is awaited
  * without linger too. */
-static unsigned in_time(const struct apus_dp_writer *w, struct apus_dp_ending *e,
-			struct apus_mono now)
+static unsigned in_time(struct apus_dp_writer *w, struct apus_dp_ending *e, struct apus_mono now)
 {
 	struct apus_mono extended;
 

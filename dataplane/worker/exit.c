@@ -16,15 +16,24 @@
 #define LOCK_WAIT_NS APUS_NS_PER_SEC
 #define PAUSE_NS     (200 * APUS_NS_PER_US)
 
-static struct apus_lock list_lock;
+/* A change of the list needs both locks. exit() takes worker locks under the first, and the second comes after those. */
+static struct apus_lock list_lock, search_lock;
 static struct apus_dp_worker *workers;
 static apus_dp_goodbye_fn *goodbye;
+static _Atomic(apus_dp_awaits_store_fn *) awaits_store;
+
+void apus_dp_exit_awaits_stores(apus_dp_awaits_store_fn *awaits)
+{
+	/* Relaxed: pairs with await_stores(), which the worker lock orders behind the writer's samples. */
+	atomic_store_explicit(&awaits_store, awaits, memory_order_relaxed);
+}
 
 void apus_dp_worker_flush_at_exit(struct apus_dp_worker *worker, apus_dp_goodbye_fn *fn)
 {
 	struct apus_dp_worker **link = &workers;
 
 	apus_lock_take(&list_lock);
+	apus_lock_take(&search_lock);
 	while (*link && *link != worker)
 		link = &(*link)->exit_next;
 	if (fn) {
@@ -33,6 +42,7 @@ void apus_dp_worker_flush_at_exit(struct apus_dp_worker *worker, apus_dp_goodbye
 	} else if (*link) {
 		*link = worker->exit_next;
 	}
+	apus_lock_release(&search_lock);
 	apus_lock_release(&list_lock);
 }
 
@@ -40,7 +50,7 @@ void apus_dp_worker_flush_at_exit(struct apus_dp_worker *worker, apus_dp_goodbye
 static void forget_workers(void)
 {
 	workers = NULL;
-	list_lock = (struct apus_lock){0};
+	list_lock = search_lock = (struct apus_lock){0};
 }
 
 __attribute__((constructor)) static void watch_forks(void)
@@ -55,6 +65,16 @@ bool apus_dp_is_exiting(const struct apus_prefix *participant)
 	while (w && !apus_prefix_equal(&w->config.prefix, participant))
 		w = w->exit_next;
 	return w != NULL;
+}
+
+bool apus_dp_is_of_process(const struct apus_prefix *participant)
+{
+	bool is_found;
+
+	apus_lock_take(&search_lock);
+	is_found = apus_dp_is_exiting(participant);
+	apus_lock_release(&search_lock);
+	return is_found;
 }
 
 static bool take_turn(struct apus_dp_worker *w)
@@ -110,6 +130,33 @@ static bool pause_worker(void *worker, struct apus_mono until)
 	return true;
 }
 
+static bool has_samples_to_store(const struct apus_dp_worker *w)
+{
+	for (uint32_t i = 0; i < w->writers.count; i++) {
+		const struct apus_dp_writer *writer = w->writers.at[i].endpoint;
+
+		if (writer->config.is_stored && writer->seq.at_exit)
+			return true;
+	}
+	return false;
+}
+
+/* Gives young writers the time to find their stores. Needs the worker lock. Returns false if that is lost. */
+static bool await_stores(struct apus_dp_worker *w)
+{
+	/* Relaxed: see apus_dp_exit_awaits_stores(). */
+	apus_dp_awaits_store_fn *awaits = atomic_load_explicit(&awaits_store, memory_order_relaxed);
+	struct apus_mono until = {0};
+
+	for (bool waits = awaits && has_samples_to_store(w); waits;) {
+		apus_dp_worker_end_turn(w);
+		waits = awaits(w, &until);
+		if (!take_turn(w) || (waits && !pause_worker(w, (struct apus_mono){INT64_MAX})))
+			return false;
+	}
+	return true;
+}
+
 /* A static program's own destructors may still write, and those of DPDK's ports and of the log must follow. */
 __attribute__((destructor(103))) static void end_workers(void)
 {
@@ -130,8 +177,9 @@ __attribute__((destructor(103))) static void end_workers(void)
 	}
 	for (struct apus_dp_worker *w = workers; w; w = w->exit_next) {
 		e.user = e.worker = w;
+		e.since = e.began;
 		e.deadline = apus_mono_add(e.began, w->config.linger_ns);
-		if (w->is_exiting && take_turn(w) && apus_dp_end(&e) >= 0)
+		if (w->is_exiting && take_turn(w) && await_stores(w) && apus_dp_end(&e) >= 0)
 			apus_dp_worker_end_turn(w);
 	}
 	for (struct apus_dp_worker *w = workers; w; w = w->exit_next)

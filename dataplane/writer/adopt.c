@@ -58,6 +58,9 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 		*(is_store ? &w->losses.store_count : &w->losses.reader_count) +=
 			apus_dp_writer_lags(w, s);
 	}
+	/* apus_dp_writer_is_stored() asks only the stores that are still there. */
+	if (w->config.stores == 1 && apus_dp_is_reliable(s) && was_store(w, idx))
+		w->stores.stored = apus_seq_max(w->stores.stored, apus_dp_writer_acked_by(w, s));
 	if (s->host.shm)
 		apus_dp_writer_mark_covered(w, s);
 	apus_dp_writer_skip_to(s, w->seq.sent);

@@ -43,7 +43,8 @@ APUS_API int apus_participant_create(const struct apus_config *config,
  *  (as apus_writer_destroy()), for the send backlog (1 s at most), for a store (2 s at most, or 6 s with
  *  discovery.servers), and as long as a
  *  listener is being called by another thread. Returns 0 (NULL included), APUS_ELOST (all is deleted, but a writer
- *  has given up on samples that a reader lacked), APUS_EDEADLK (inside a callback of one
+ *  has given up on samples that a reader lacked, or has ended with samples that no store has; that includes the KEEP_ALL
+ *  and stored writers that were deleted earlier), APUS_EDEADLK (inside a callback of one
  *  of its listeners: nothing is done), APUS_ECLOSED. */
 APUS_API int apus_participant_destroy(struct apus_participant *participant);
 /** GUID of the participant. */

@@ -43,6 +43,9 @@ APUS_API int apus_writer_wait_discovered(struct apus_writer *writer, int64_t tim
 /** Waits while the readers' progress would prolong apus_writer_destroy(), so that a caller can be interrupted. It may then
  *  bound the deletion with apus_limit_blocking(). Any thread. Returns 0, APUS_ETIMEDOUT, APUS_EDEADLK, APUS_EINVAL or APUS_ECLOSED. */
 APUS_API int apus_writer_linger(struct apus_writer *writer, int64_t timeout_ns);
+/** Returns APUS_ELOST if the writers that have been deleted so far make apus_participant_destroy() return that.
+ *  Otherwise returns 0, APUS_EINVAL or APUS_ECLOSED. Any thread. */
+APUS_API int apus_participant_loss(struct apus_participant *participant);
 
 /** Signals that a wait of one endpoint may have ended: for a match, an acknowledgement, room, a store, a
  *  filter or historical data. That includes the end of a lease or of the search for a store, but no samples. */

@@ -36,12 +36,13 @@ class DeniedError(Error, PermissionError):
 
 
 class LostError(Error):
-    """Samples did not reach a reliable reader, and never will."""
+    """Samples did not reach a reliable reader or a store, and never will."""
 
 
+ELOST = -19
 _CLASSES: dict[int, type[Error]] = {
     -1: InvalidError, -2: LimitError, -3: LimitError, -4: Timeout, -7: InvalidError, -8: InvalidError,
-    -13: InvalidError, -14: ClosedError, -15: InvalidError, -16: NotFoundError, -18: DeniedError, -19: LostError,
+    -13: InvalidError, -14: ClosedError, -15: InvalidError, -16: NotFoundError, -18: DeniedError, ELOST: LostError,
 }
 
 

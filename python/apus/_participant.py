@@ -16,7 +16,7 @@ from . import _cycles, _native, _process
 from ._callbacks import Callbacks
 from ._declare import model_of
 from ._entity import Announced, EndpointInfo, endpoints_of, listing
-from ._errors import InvalidError, NotFoundError, Timeout
+from ._errors import ELOST, InvalidError, NotFoundError, Timeout, error_of
 from ._event_queue import EventQueue
 from ._load import StrPath, import_type
 from ._loan import loanable
@@ -78,6 +78,18 @@ class Participant(Announced):
         _process.prepare()
         super().__init__(_native.participant(None if config is None else os.fspath(config), pairs,
                                              node if self._is_ros else None, space or None), _process.participants)
+
+    def close(self) -> None:
+        """Ends the participant and its entities.
+
+        Raises LostError if one of its KEEP_ALL writers has given up on samples, or if persistent samples have reached
+        no store, unless another exception is under way.
+        """
+        for child in self._children.copy().values():
+            child._handle.begin_close()
+        super().close()
+        if (loss := self._handle.take_loss()) and sys.exc_info()[0] is None:
+            raise error_of(ELOST, loss)
 
     def _refuse_in_ros(self, **options: object) -> None:
         for name, value in options.items():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import contextlib
 import logging
 import os
 import signal
@@ -12,7 +13,7 @@ from typing import Any
 
 from . import _native
 from ._entity import Entity
-from ._errors import ClosedError
+from ._errors import ClosedError, LostError
 
 LEVELS = (logging.NOTSET, logging.ERROR, logging.WARNING, logging.INFO, logging.DEBUG)  # as enum apus_log_level
 TERMINATION_SECONDS = 3
@@ -44,7 +45,8 @@ def _close_all() -> None:
     threading.excepthook = lambda failure: None if failure.exc_type is ClosedError else report(failure)
     try:
         for participant in participants.copy().values():
-            participant.close()
+            with contextlib.suppress(LostError):  # The library has warned, and the exit code is fixed by now.
+                participant.close()
     finally:
         _native.set_log_handler(None, LEVELS.index(logging.WARNING))
         _is_closing = False

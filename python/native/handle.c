@@ -39,14 +39,33 @@ PyObject *handle_finish(struct handle *h, int result, const char *text)
 	return NULL;
 }
 
+/* A view can keep the participant alive beyond its close(), so that call cannot rely on the participant's deletion. */
+static void note_loss(struct handle *participant)
+{
+	PyObject *error[3];
+	int rc;
+
+	WITHOUT_GIL(rc = apus_participant_loss(participant->entity));
+	if (rc != APUS_ELOST || participant->loss)
+		return;
+	PyErr_Fetch(&error[0], &error[1], &error[2]);
+	participant->loss = text_of(apus_last_error(rc));
+	PyErr_Restore(error[0], error[1], error[2]);
+}
+
 static void delete_entity(struct handle *h)
 {
-	const int64_t limit_ns =
-		apus_limit_blocking(h->is_interrupted ? LINGER_NS : APUS_INFINITE_NS);
 	struct handle *parent = h->parent;
+	const int64_t limit_ns = apus_limit_blocking(
+		h->is_interrupted || (parent && parent->is_interrupted) ? LINGER_NS
+									: APUS_INFINITE_NS);
 
-	if (h->entity && h->destroy && h->fork_count == fork_count)
+	if (h->entity && h->destroy && h->fork_count == fork_count) {
 		WITHOUT_GIL(h->destroy(h));
+		if (h->kind & (WRITER | REQUESTER | REPLIER) && parent &&
+		    parent->kind == PARTICIPANT)
+			note_loss(parent);
+	}
 	apus_limit_blocking(limit_ns);
 	apus_condition_destroy(h->viewed);
 	h->viewed = NULL;
@@ -104,6 +123,7 @@ static void linger(struct handle *h)
 		WITHOUT_GIL(rc = apus_writer_linger(h->entity, SLICE_NS));
 	while (rc == APUS_ETIMEDOUT && PyErr_CheckSignals() == 0);
 	h->is_interrupted = rc == APUS_ETIMEDOUT;
+	h->parent->is_interrupted |= h->is_interrupted && h->parent->is_closed;
 }
 
 static void close_handle(struct handle *h, bool may_raise)
@@ -132,6 +152,29 @@ static PyObject *close_method(PyObject *self, PyObject *Py_UNUSED(arguments))
 	return PyErr_Occurred() ? NULL : Py_NewRef(Py_None);
 }
 
+/* The writers of a participant that closes share their waiting time. */
+static PyObject *begin_close_method(PyObject *self, PyObject *Py_UNUSED(arguments))
+{
+	struct handle *h = (struct handle *)self;
+
+	if (h->kind == WRITER && h->destroy && !h->is_closed) {
+		h->pins++;
+		WITHOUT_GIL((void)apus_writer_linger(h->entity, 0));
+		unpin(h);
+	}
+	return Py_NewRef(Py_None);
+}
+
+/* Returns the message only once. */
+static PyObject *take_loss_method(PyObject *self, PyObject *Py_UNUSED(arguments))
+{
+	struct handle *h = (struct handle *)self;
+	PyObject *loss = h->loss;
+
+	h->loss = nullptr;
+	return loss ? loss : Py_NewRef(Py_None);
+}
+
 static PyObject *is_open_method(PyObject *self, PyObject *Py_UNUSED(arguments))
 {
 	const struct handle *h = (struct handle *)self;
@@ -145,11 +188,15 @@ static void deallocate(struct handle *h)
 	Py_XDECREF((PyObject *)h->node);
 	Py_XDECREF(h->nodes);
 	Py_XDECREF(h->postponed);
+	Py_XDECREF(h->loss);
 	free_object(h);
 }
 
-static PyMethodDef methods[] = {
-	{"close", close_method, METH_NOARGS}, {"is_open", is_open_method, METH_NOARGS}, {0}};
+static PyMethodDef methods[] = {{"close", close_method, METH_NOARGS},
+				{"is_open", is_open_method, METH_NOARGS},
+				{"begin_close", begin_close_method, METH_NOARGS},
+				{"take_loss", take_loss_method, METH_NOARGS},
+				{0}};
 static PyType_Slot slots[] = {{Py_tp_dealloc, deallocate},
 			      {Py_tp_methods, methods},
 			      {Py_tp_iter, PyObject_SelfIter},

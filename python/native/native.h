@@ -201,6 +201,7 @@ struct handle {
 	bool is_interrupted;           /* its close() was, so its deletion is brief */
 	struct apus_ros_node *ros;     /* of a participant, or NULL */
 	PyObject *nodes;               /* a participant's set of the types that must outlive it */
+	PyObject *loss;                /* a participant's message for APUS_ELOST, or NULL */
 	PyObject *postponed;           /* an exception for the next take */
 	struct batch *batch;           /* of a reader or a recording */
 	struct apus_condition *viewed; /* a reader's guard for note_views(), or NULL */

@@ -18,13 +18,14 @@ def in_scratch_folder(tmp_path, monkeypatch):
 
 @pytest.fixture
 def desk():
-    with apus.Participant(writer_linger=0) as participant:
+    """Tests may leave samples unacknowledged."""
+    with contextlib.suppress(apus.LostError), apus.Participant(writer_linger=0) as participant:
         yield participant
 
 
 @pytest.fixture(params=["auto", "off"], ids=["shm", "udp"])
 def pair(request, desk):
-    with apus.Participant(shm=request.param) as other:
+    with contextlib.suppress(apus.LostError), apus.Participant(shm=request.param) as other:
         yield desk, other
 
 

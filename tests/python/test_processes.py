@@ -93,7 +93,7 @@ def test_ctrl_c_ends_a_close_that_waits_for_a_slow_reader(desk, caplog):
                 signal.raise_signal(signal.SIGINT)
 
     is_closed = threading.Event()
-    with apus.Participant() as job:
+    with pytest.raises(apus.LostError), apus.Participant() as job:
         reader, writer = desk.reader("T", Point, max_samples=4, **ALL), job.writer("T", Point, **ALL)
         writer.wait_matched(1, PATIENCE)
         writer.write_array(np.zeros(1000, writer.dtype))
@@ -106,6 +106,33 @@ def test_ctrl_c_ends_a_close_that_waits_for_a_slow_reader(desk, caplog):
         writer.close()
         thread.join()
     assert until(lambda: "unacknowledged samples" in caplog.text)
+
+
+def overfill(desk, job, **qos):
+    reader, writer = desk.reader("T", Point, max_samples=4, **ALL), job.writer("T", Point, **qos)
+    writer.wait_matched(1, PATIENCE)
+    writer.write_array(np.zeros(100, writer.dtype))
+    return reader
+
+
+def test_a_close_raises_if_samples_were_given_up(desk):
+    with pytest.raises(apus.LostError, match='"T" has given up'), apus.Participant(writer_linger=0) as job:
+        reader = overfill(desk, job, **ALL)
+    job.close()
+    reader.close()
+    with pytest.raises(KeyError), apus.Participant(writer_linger=0) as job:
+        reader = overfill(desk, job, **ALL)
+        raise KeyError
+    reader.close()
+    with apus.Participant(writer_linger=0) as job:
+        reader = overfill(desk, job, history=100)
+
+
+def test_a_close_raises_if_samples_reached_no_store():
+    job = apus.Participant()
+    job.writer("T", Point, durability="persistent").write(Point(1, 2))
+    with pytest.raises(apus.LostError, match="no store has"):
+        job.close()
 
 
 def test_a_view_keeps_its_values_in_a_child(desk):

@@ -2,6 +2,7 @@
 """Goal: loops, takes and waits mean what they do in C, wait for events, and leave other readers their turn."""
 import asyncio
 import concurrent.futures
+import contextlib
 import os
 import signal
 import sys
@@ -92,7 +93,8 @@ async def after(waiting, event):
 @pytest.fixture
 def quiet():
     """A participant whose periodic announcements end no wait by chance."""
-    with apus.Participant(writer_linger=0, announce_period=1000, announce_burst_count=1, lease=3000) as participant:
+    settings = {"writer_linger": 0, "announce_period": 1000, "announce_burst_count": 1, "lease": 3000}
+    with contextlib.suppress(apus.LostError), apus.Participant(**settings) as participant:
         yield participant
 
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The parts of the tests that the commands cannot play.
- * Usage: desk days|jobs|hasty|positions|ends|outage|handed|race|timed|by_source|opaque, beside a store. */
+ * Usage: desk exits|days|jobs|hasty|positions|ends|outage|handed|race|timed|by_source|opaque, beside a store. */
 #include <apus/apus.h>
 #include <apus/raw.h>
 #include <stdio.h>
@@ -439,6 +439,10 @@ int main(int argc, char **argv)
 {
 	CHECK(argc == 2 && apus_participant_create(NULL, &desk, NULL, 0) == 0 &&
 	      apus_participant_create(NULL, &gateway, NULL, 0) == 0);
+	if (strcmp(argv[1], "exits") == 0) {
+		put(open_writer("Square", stored_qos(true, false, false), NULL), 0, 7, APUS_ALIVE);
+		return 0;
+	}
 	if (strcmp(argv[1], "days") == 0)
 		write_days();
 	else if (strcmp(argv[1], "jobs") == 0)

@@ -70,6 +70,16 @@ def test_the_same_in_shared_memory(rig):
     rig.spawn(built(rig, "desk"), "hasty", env=joining(rig)).wait()
 
 
+def test_exit_waits_for_a_store(rig):
+    start_store(rig)
+    assert "store" not in rig.spawn(built(rig, "desk"), "exits", env=joining(rig)).wait().err
+    equal(numbers(rig.subscribe("Square", 1, "--type", "ShapeType", qos=LOG).wait()), [7])
+
+
+def test_exit_warns_without_a_store(rig):
+    assert "finds no store" in rig.spawn(built(rig, "desk"), "exits", env=joining(rig)).wait().err
+
+
 def test_a_reader_without_a_store_gets_the_backlogs_in_order(rig):
     witness = listen(rig, RELIABLE + ",history=keep_all")
     writers = [rig.start("pub", "Square", "--qos", LOG, "--wait-matched", 1) for _ in range(3)]

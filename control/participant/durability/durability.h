@@ -49,6 +49,8 @@ struct apus_ctl_answers {
 void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_writer *writer);
 /** Before a young writer is deleted, gives a store the time to fetch its history. Without the lock. */
 void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *writer);
+/** True if a writer that ends has samples that need a store, and have reached none. */
+bool apus_ctl_durability_has_lost(struct apus_writer *writer);
 /** Warns now if the writer needs a store and has none. A participant warns once. */
 void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *writer);
 /** Runs a search that is due. Returns when the next one is. */

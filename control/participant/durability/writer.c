@@ -22,6 +22,12 @@
 /* How often a waiting writer of a stream asks for conflicts. */
 #define CONFLICT_NS (100 * APUS_NS_PER_MS)
 
+#define NO_STORE_FORMAT                                                             \
+	"writer \"%s\" is %s but finds no store, so unstored samples end with it; " \
+	"run `apus store --db FILE` in this domain"
+
+static apus_dp_awaits_store_fn holds_exit;
+
 static bool needs_store(const struct apus_writer *w)
 {
 	return w->endpoint->record->qos.durability >= APUS_TRANSIENT &&
@@ -66,6 +72,7 @@ void apus_ctl_durability_expect(struct apus_participant *p, const struct apus_wr
 {
 	if (!needs_store(w))
 		return;
+	apus_dp_exit_awaits_stores(holds_exit);
 	p->durability->store_search_due = apus_mono_add(
 		apus_mono_now(), p->config.server_count ? SERVER_PATIENCE_NS : PATIENCE_NS);
 	apus_dp_worker_wake(p->control);
@@ -419,16 +426,63 @@ void apus_ctl_durability_await(struct apus_participant *p, struct apus_writer *w
 		apus_writer_wait_stored(w, UNKNOWN_NS);
 }
 
-void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *w)
+static const char *durability_name(const struct apus_writer *w)
+{
+	return w->endpoint->record->qos.durability == APUS_TRANSIENT ? "TRANSIENT" : "PERSISTENT";
+}
+
+/* True if the writer needs a store and has none. That holds only once for each participant. */
+static bool lacks_store(struct apus_participant *p, const struct apus_writer *w)
 {
 	if (!needs_store(w) || p->durability->store_warned || next_store(w, NULL))
-		return;
-	apus_warn_once(&p->durability->store_warned,
-		       "writer \"%s\" is %s but finds no store, so unstored samples end with it; "
-		       "run `apus store --db FILE` in this domain",
-		       w->topic,
-		       w->endpoint->record->qos.durability == APUS_TRANSIENT ? "TRANSIENT"
-									     : "PERSISTENT");
+		return false;
+	return p->durability->store_warned = true;
+}
+
+/* True while a young writer may yet find a store, or that store may yet acknowledge. */
+static bool awaits_store(struct apus_writer *w, struct apus_mono *until)
+{
+	const struct apus_participant *p = w->participant;
+	struct inquiry q = {.samples.last = w->dp->seq.at_exit};
+	const struct apus_mono now = apus_mono_now();
+	const bool searches = is_searching(p, w);
+
+	if (searches || (!until->ns && p->durability->store_search_due.ns))
+		*until = apus_mono_add(now, UNKNOWN_NS);
+	return searches || (apus_mono_before(now, *until) && apus_dp_durable_quorum(w) &&
+			    ask_stores(w, &q) == APUS_ETIMEDOUT);
+}
+
+/* apus_ctl_durability_await() for exit(). A signal handler may call that while its thread holds a lock. */
+static bool holds_exit(struct apus_dp_worker *worker, struct apus_mono *until)
+{
+	struct apus_participant *p = worker->config.control_user;
+	bool waits = false;
+
+	if (apus_dp_worker_thread || apus_biased_lock_is_held(&p->control->turn.lock) ||
+	    !apus_ctl_domain_lock_within(p, APUS_NS_PER_SEC))
+		return false;
+	for (struct apus_writer *w = p->writers; w; w = w->next)
+		waits |= w->worker == worker && needs_store(w) && w->dp->seq.at_exit &&
+			 awaits_store(w, until);
+	for (struct apus_writer *w = p->writers; w && !waits; w = w->next)
+		if (w->worker == worker && w->dp->seq.at_exit && lacks_store(p, w))
+			apus_warn_at_exit(NO_STORE_FORMAT, w->topic, durability_name(w));
+	pthread_mutex_unlock(&p->lock);
+	return waits;
+}
+
+/* A store cannot confirm best-effort samples. */
+bool apus_ctl_durability_has_lost(struct apus_writer *w)
+{
+	return needs_store(w) && (apus_dp_durable_quorum(w) || !w->endpoint->own->met_store) &&
+	       apus_dp_is_unstored(w);
+}
+
+void apus_ctl_durability_check(struct apus_participant *p, const struct apus_writer *w)
+{
+	if (lacks_store(p, w))
+		apus_warn(NO_STORE_FORMAT, w->topic, durability_name(w));
 }
 
 struct apus_mono apus_ctl_durability_poll(struct apus_participant *p, struct apus_mono now)

@@ -15,6 +15,11 @@ struct apus_ctl_entities {
 	struct apus_subscriber *subscribers;
 	struct apus_event_queue *event_queues;
 	struct apus_ctl_filter_class *filter_classes;
+	struct apus_ctl_loss {
+		/* Of the last writer that has ended with a loss; "": none. */
+		char topic[APUS_WIRE_NAME_BYTES + 1];
+		bool is_unstored; /* no store has the samples; otherwise a reader lacks them */
+	} loss;
 	struct apus_profiles *profiles; /* one reference, or NULL; constant, so it needs no lock */
 };
 
@@ -36,9 +41,12 @@ int apus_ctl_complete_reader_qos(const struct apus_participant *p,
 				 const struct apus_reader_options *o, struct apus_qos *qos);
 /** qos.c: announces a reader with other GROUP_DATA. Under the control lock. */
 int apus_ctl_reader_set_group_data(struct apus_reader *reader, struct apus_bytes group_data);
-/** writer.c: deletes all writers and readers that are left. If a writer gives up on samples, its topic is copied to `lost_out`. */
-void apus_ctl_domain_delete_entities(struct apus_participant *p,
-				     char lost_out[APUS_WIRE_NAME_BYTES + 1]);
+/** writer.c: deletes all writers and readers that are left. */
+void apus_ctl_domain_delete_entities(struct apus_participant *p);
+/** loss.c: follows a writer's wait for its readers and stores. Under lock. */
+void apus_ctl_note_loss(struct apus_writer *w, bool has_given_up, bool ends_with_participant);
+/** loss.c: returns 0, or APUS_ELOST with its message. */
+int apus_ctl_report_loss(const struct apus_ctl_loss *loss);
 
 /** groups.c: checks that an endpoint may join the group its options name, and gives its QoS the group's
  *  presentation. Returns 0 or APUS_EINVAL. */

@@ -8,6 +8,7 @@ control_sources += files(
   'filter.c',
   'fit.c',
   'groups.c',
+  'loss.c',
   'qos.c',
   'raw.c',
   'reader.c',

@@ -26,7 +26,6 @@
 #include "wire/discovery/form.h"
 
 #include <apus/raw.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -330,9 +329,8 @@ static bool dequeue(struct apus_writer *w, struct apus_mono *linger_until)
 	return rc == 0;
 }
 
-/* Copies the topic to `lost_out`, unless that is NULL, if the writer gives up on samples. */
 static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_until,
-			   char lost_out[APUS_WIRE_NAME_BYTES + 1])
+			   bool ends_with_participant)
 {
 	struct apus_participant *p = writer->participant;
 	bool is_lost;
@@ -347,11 +345,10 @@ static void destroy_writer(struct apus_writer *writer, struct apus_mono *linger_
 	/* A store that does not linger repeats an unfinished feed, so that is worth no warning. */
 	if (!writer->is_feed || p->config.linger_ns)
 		is_lost |= apus_dp_end_writer(writer, linger_until);
-	if (is_lost && lost_out)
-		snprintf(lost_out, APUS_WIRE_NAME_BYTES + 1, "%s", writer->topic);
 	if (writer->publisher || writer->dp->seq.last > 0) /* it may have sent something */
 		apus_ctl_introduction_await(writer, *linger_until);
 	pthread_mutex_lock(&p->lock);
+	apus_ctl_note_loss(writer, is_lost, ends_with_participant);
 	apus_ctl_durability_check(p, writer);
 	APUS_DLIST_REMOVE(writer, next, link);
 	/* First out of the worker, so that nothing uses the port any more; then out of the domain. */
@@ -378,16 +375,19 @@ void apus_writer_destroy(struct apus_writer *writer)
 	if (!writer || !apus_dp_alive(writer->fork_count))
 		return;
 	linger_until = linger_deadline(writer->participant);
-	destroy_writer(writer, &linger_until, NULL);
+	apus_dp_begin_ending(writer, apus_mono_now());
+	destroy_writer(writer, &linger_until, false);
 }
 
-void apus_ctl_domain_delete_entities(struct apus_participant *p,
-				     char lost_out[APUS_WIRE_NAME_BYTES + 1])
+void apus_ctl_domain_delete_entities(struct apus_participant *p)
 {
+	const struct apus_mono now = apus_mono_now();
 	struct apus_mono linger_until = linger_deadline(p);
 
+	for (struct apus_writer *w = p->writers; w; w = w->next)
+		apus_dp_begin_ending(w, now);
 	while (p->writers)
-		destroy_writer(p->writers, &linger_until, lost_out);
+		destroy_writer(p->writers, &linger_until, true);
 	apus_ctl_event_queues_destroy(p);
 	while (p->readers)
 		apus_reader_destroy(p->readers);

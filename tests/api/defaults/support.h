@@ -102,4 +102,11 @@ static inline void expect_sample(struct apus_reader *r, uint32_t number)
 	assert_int_equal(order.number, number);
 }
 
+/** The same, but the reader's matches stay idle until the sample has come. A take would set them up. */
+static inline void expect_unasked(struct apus_reader *r, uint32_t number)
+{
+	AWAIT(apus_counter_get(&r->dp->counters.received) > 0);
+	expect_sample(r, number);
+}
+
 #endif

@@ -16,6 +16,8 @@
 #define BACKLOG 24
 /* The backlog then takes twice as long as the default of writer.linger. */
 #define TAKE_US 50000
+/* The reader also works on one batch for longer than a KEEP_LAST writer would wait. */
+#define WORK_NS (5 * SEC)
 
 enum end { BY_PARTICIPANT, BY_WRITER, BY_EXIT };
 
@@ -93,15 +95,18 @@ static void run_job(const struct job *job)
 {
 	struct apus_participant *p = join(job->name, job->value);
 	struct apus_writer *w = write_backlog(p, job->topic);
+	char reader_name[32];
 
 	if (job->end == BY_EXIT)
 		exit(0);
+	begin_logging(nullptr);
 	if (job->end == BY_WRITER)
 		apus_writer_destroy(w);
-	_exit(job->end == BY_PARTICIPANT && apus_participant_destroy(p) != 0);
+	snprintf(reader_name, sizeof(reader_name), "of process %d on", (int)getppid());
+	_exit(apus_participant_destroy(p) != 0 || times_logged(reader_name) != 1);
 }
 
-static void an_ending_waits_while_its_reader_makes_progress(void **state)
+static void an_ending_waits_while_its_reader_is_at_work(void **state)
 {
 	static const struct job jobs[] = {
 		{NULL, NULL, BY_PARTICIPANT, 100},
@@ -112,12 +117,13 @@ static void an_ending_waits_while_its_reader_makes_progress(void **state)
 		{"send.thread", "worker", BY_PARTICIPANT, 105},
 		{"send.thread", "worker", BY_EXIT, 106},
 		{"worker.mode", "driven", BY_EXIT, 107},
+		{"dispose_on_delete", "on", BY_PARTICIPANT, 108},
 	};
 	enum { JOBS = sizeof(jobs) / sizeof(jobs[0]) };
 	struct apus_reader *readers[JOBS];
 	uint32_t taken[JOBS] = {0}, total = 0;
 	struct apus_participant *p;
-	int64_t longest_ns = 0, last, end;
+	int64_t longest_ns = 0, last, end, busy_until;
 	pid_t children[JOBS];
 	struct order order;
 	int failures = 0;
@@ -127,11 +133,15 @@ static void an_ending_waits_while_its_reader_makes_progress(void **state)
 		if ((children[i] = spawn()) == 0)
 			run_job(&jobs[i]);
 	p = join(NULL, NULL);
-	last = route_now();
 	for (int i = 0; i < JOBS; i++)
 		readers[i] = short_reader(p, jobs[i].topic);
-	for (end = last + PATIENCE_NS; total < JOBS * BACKLOG && last < end; usleep(TAKE_US)) {
-		for (int i = 0; i < JOBS; i++) {
+	for (int i = 0; i < JOBS; i++)
+		assert_int_equal(apus_reader_wait(readers[i], PATIENCE_NS), 0);
+	last = route_now();
+	busy_until = last + WORK_NS;
+	for (end = busy_until + PATIENCE_NS; total < JOBS * BACKLOG && last < end;
+	     usleep(TAKE_US)) {
+		for (int i = 0; i < JOBS && last >= busy_until; i++) {
 			struct apus_sample_info info;
 
 			if (apus_take_next(readers[i], &order, &info, NULL) != 1 ||
@@ -146,11 +156,86 @@ static void an_ending_waits_while_its_reader_makes_progress(void **state)
 	for (int i = 0; i < JOBS; i++)
 		failures += exit_code(children[i]);
 	apus_participant_destroy(p);
-	if (longest_ns > 200 * MSEC) /* this machine has stalled the reader */
+	if (longest_ns > 200 * MSEC &&
+	    (failures || total < JOBS * BACKLOG)) /* this machine has stalled the reader */
 		skip();
 	for (int i = 0; i < JOBS; i++)
 		assert_int_equal(taken[i], BACKLOG);
 	assert_int_equal(failures, 0);
+}
+
+/* Returns for how long a writer would wait for a reader that keeps answering, and last moved when the ending began. */
+static int64_t longest_pause_ns(struct apus_writer *w)
+{
+	const struct apus_mono now = apus_mono_now();
+	const struct apus_dp_ending e = {APUS_DP_DELETION, .last = INT64_MAX, .since = now,
+					 .limit = {INT64_MAX}};
+	int64_t pause_ns = 0;
+
+	apus_dp_writer_turn(w);
+	APUS_DP_EACH_MATCH (s, w->dp) {
+		const struct apus_dp_writer_state real = *s;
+
+		s->acked_at = now;
+		s->silence.since = apus_mono_add(now, 1000 * SEC);
+		pause_ns = apus_dp_progress_deadline(w->dp, &e).ns - now.ns;
+		*s = real;
+	}
+	apus_dp_worker_end_turn(w->worker);
+	return pause_ns;
+}
+
+static void only_a_keep_all_writer_waits_for_a_lease(void **)
+{
+	const pid_t child = spawn();
+
+	if (child == 0) {
+		short_reader(join(NULL, NULL), 116);
+		for (;;)
+			pause();
+	}
+	for (int run = 0; run < 3; run++) {
+		struct apus_participant *p = join(run == 1 ? "lease" : NULL, "60s");
+		struct apus_writer *w = run == 2 ? writer_on(p, 116)
+						 : make_writer(p, "T116", &order_type, keep_all(0));
+
+		assert_int_equal(apus_writer_wait_matched(w, 1, PATIENCE_NS), 0);
+		assert_int_equal(longest_pause_ns(w), ((int64_t[]){20, 60, 3}[run] * SEC));
+		assert_int_equal(apus_participant_destroy(p), 0);
+	}
+	kill(child, SIGKILL);
+	assert_int_equal(waitpid(child, NULL, 0), child);
+}
+
+static void a_participant_reports_the_loss_of_a_deleted_writer(void **state)
+{
+	struct apus_participant *sender = join("writer.linger", "0ns"),
+				*receiver = join(NULL, NULL);
+
+	begin_logging(state);
+	short_reader(receiver, 117);
+	apus_writer_destroy(write_backlog(sender, 117));
+	assert_failure(apus_participant_destroy(sender), APUS_ELOST, "\"T117\" has given up");
+	assert_int_equal(apus_participant_destroy(receiver), 0);
+}
+
+static void a_participant_reports_samples_that_reached_no_store(void **state)
+{
+	struct apus_qos qos = reliable_qos();
+
+	begin_logging(state);
+	qos.durability = APUS_PERSISTENT;
+	for (int writes = 0; writes < 2; writes++) {
+		struct apus_participant *p = join(NULL, NULL);
+		struct apus_writer *w = make_writer(p, "T118", &order_type, qos);
+
+		if (writes) {
+			put(w, 1);
+			assert_failure(apus_participant_destroy(p), APUS_ELOST, "no store has");
+		} else {
+			assert_int_equal(apus_participant_destroy(p), 0);
+		}
+	}
 }
 
 /* A full reader that drives its worker waits for room for several samples, but not for long. */
@@ -386,7 +471,7 @@ static void await_stop(pid_t child)
 	assert_true(WIFSTOPPED(status));
 }
 
-/* The readers poll, so only the writers can end the idle state. Odd topics are best effort. */
+/* The readers are not used, so only the writers can end the idle state. Odd topics are best effort. */
 static void read_after_crashes(void)
 {
 	struct apus_participant *p = join("lease", "inf");
@@ -395,7 +480,7 @@ static void read_after_crashes(void)
 	for (uint32_t i = 0; i < CRASHES; i++)
 		readers[i] = reader_on(p, CRASH_TOPIC + i);
 	for (uint32_t i = 0; i < CRASHES; i++)
-		expect_sample(readers[i], i);
+		expect_unasked(readers[i], i);
 	_exit(0);
 }
 
@@ -509,8 +594,11 @@ static void exit_says_goodbye(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(an_ending_waits_while_its_reader_makes_progress),
+		cmocka_unit_test(an_ending_waits_while_its_reader_is_at_work),
 		cmocka_unit_test(a_crash_loses_no_sample_of_a_match_that_was_seen),
+		cmocka_unit_test(only_a_keep_all_writer_waits_for_a_lease),
+		cmocka_unit_test(a_participant_reports_the_loss_of_a_deleted_writer),
+		cmocka_unit_test(a_participant_reports_samples_that_reached_no_store),
 		cmocka_unit_test(exit_says_goodbye),
 		cmocka_unit_test(a_single_take_shows_as_progress),
 		cmocka_unit_test(a_participant_reports_that_it_has_given_up),
