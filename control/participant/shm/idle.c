@@ -7,7 +7,7 @@
  * reader counts it, and it is in no snapshot. Any of these starts the usual set-up (shm.c):
  *
  *   - The writer's first write, or the first call that shows the writer's matches.
- *   - The reader's first wait or listener. The reader then sends WAITS, which the writer answers.
+ *   - The reader's first take, read, wait or listener. The reader then sends WAITS, which the writer answers.
  *   - A message about the match from the other side, where the match is not idle.
  *
  * The reader has counted the match, so its samples must arrive. Its route is therefore *early*: it

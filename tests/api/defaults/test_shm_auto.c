@@ -77,6 +77,19 @@ static void a_reader_in_use_gets_its_ring_beforehand(void **state)
 	expect_sample(readers[0], 7);
 }
 
+/* A first sample that waited for the set-up would end with a writer that crashes. */
+static void a_reader_that_only_polls_gets_its_ring_beforehand(void **)
+{
+	struct apus_sample sample;
+
+	match(4);
+	assert_int_equal(apus_take_next(readers[0], &(struct order){}, NULL, NULL), 0);
+	assert_int_equal(apus_take(readers[1], &sample, 1, NULL), 0);
+	assert_int_equal(apus_read(readers[2], &sample, 1, NULL), 0);
+	AWAIT(participant_stat(sender, "shm.matches") == 3);
+	assert_true(apus_dp_reader_is_unused(readers[3]));
+}
+
 /* The writer is in use, so its next match is not idle. */
 static void the_matched_status_waits_for_the_route(void **state)
 {
@@ -229,8 +242,8 @@ static int read_two_topics(void)
 	receiver = join(NULL, NULL);
 	readers[0] = reader_on(receiver, 0);
 	readers[1] = reader_on(receiver, 2);
-	expect_sample(readers[0], 5);
-	expect_sample(readers[1], 6);
+	expect_unasked(readers[0], 5);
+	expect_unasked(readers[1], 6);
 	raise(SIGSTOP); /* a match that has ended is not counted any more */
 	return apus_participant_destroy(receiver);
 }
@@ -271,6 +284,8 @@ int main(void)
 						close_pair),
 		cmocka_unit_test_setup_teardown(a_reader_in_use_gets_its_ring_beforehand, open_pair,
 						close_pair),
+		cmocka_unit_test_setup_teardown(a_reader_that_only_polls_gets_its_ring_beforehand,
+						open_pair, close_pair),
 		cmocka_unit_test_setup_teardown(the_matched_status_waits_for_the_route, open_pair,
 						close_pair),
 		cmocka_unit_test_setup_teardown(descriptors_follow_peers, open_pair, close_pair),

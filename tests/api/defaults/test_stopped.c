@@ -57,7 +57,7 @@ static void read_all_topics(struct apus_participant *p)
 	for (uint32_t i = 0; i < TOPICS; i++)
 		readers[i] = reader_on(p, i);
 	for (uint32_t i = 0; i < TOPICS; i++)
-		expect_sample(readers[i], i);
+		expect_unasked(readers[i], i);
 }
 
 static void a_stopped_reader_gets_no_descriptors_and_loses_nothing(void **state)
