@@ -161,10 +161,11 @@ struct apus_sample_info {
 	int64_t source_time_ns;    /**< wall clock of the writer; INT64_MIN if it sent none */
 	int64_t reception_time_ns; /**< monotonic; at admission, or as rx.timestamps says */
 	apus_instance instance;    /**< APUS_INSTANCE_NONE for keyless types */
-	uint8_t instance_state;    /**< enum apus_instance_state, at the time of the call */
-	bool valid_data;           /**< false: only the key members are meaningful */
-	bool read_before;          /**< sample state READ */
-	bool view_new;             /**< view state NEW */
+	/** enum apus_instance_state, at the time of the call. At a reliable KEEP_ALL reader, a dispose always shows DISPOSED. */
+	uint8_t instance_state;
+	bool valid_data;                    /**< false: only the key members are meaningful */
+	bool read_before;                   /**< sample state READ */
+	bool view_new;                      /**< view state NEW */
 	uint32_t disposed_generation_count; /**< of the instance, when the sample was received */
 	uint32_t no_writers_generation_count;
 	int32_t sample_rank;     /**< samples of the same instance behind it in this result */

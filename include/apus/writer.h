@@ -89,7 +89,7 @@ APUS_API int apus_write(struct apus_writer *writer, const void *sample);
 APUS_API int apus_writer_wait_acked(struct apus_writer *writer, int64_t timeout_ns);
 
 /** Deletes a writer and announces its end; it unregisters nothing. It first waits for acknowledgements and for
- *  a full socket, and warns if it gives up: 500 ms after its reliable readers' last progress, 3 s if they still
+ *  a full socket, and warns if it gives up: 500 ms after its reliable readers' last progress, or 3 s (KEEP_ALL: the lease) if they still
  *  answer, or after `writer.linger` if that is set. On a worker's own thread it does not wait. A new
  *  TRANSIENT or PERSISTENT writer also waits for a store: until it is 2 s old, or 6 s with discovery.servers. */
 APUS_API void apus_writer_destroy(struct apus_writer *writer);
