@@ -2,6 +2,7 @@
 """Goal: no use of the package crashes or hangs the interpreter."""
 import asyncio
 import concurrent.futures
+import contextlib
 import gc
 import os
 import signal
@@ -49,7 +50,8 @@ def test_close_from_another_thread_ends_a_wait(desk, wait, pause):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         waiting = pool.submit(WAITS[wait], desk)
         time.sleep(pause)
-        desk.close()
+        with contextlib.suppress(apus.LostError):  # Some waits are for samples that a full reader lacks.
+            desk.close()
         assert isinstance(waiting.exception(PATIENCE), apus.ClosedError)
 
 
