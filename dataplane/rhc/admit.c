@@ -279,14 +279,15 @@ static struct apus_dp_instance *claim_unseen(struct apus_dp_inbox *inbox,
 }
 
 /* True if the application gets a dispose although the reader does not know its instance. The reader
- * cannot tell a key that it has forgotten from one that it has never had. */
+ * cannot tell a key that it has forgotten from one that it has never had. Until it has forgotten one, a filter that
+ * says nothing of the key hides the instances that it has rejected. */
 static bool wants_unseen(const struct apus_dp_inbox *inbox, const struct apus_dp_arrival *a)
 {
 	if (!inbox->history.options.keeps_disposes || !(a->change & APUS_DP_DISPOSE))
 		return false;
-	if (!a->key)
-		return !inbox->key_filter;
-	return !inbox->key_filter ||
+	if (!inbox->key_filter)
+		return !inbox->filter || inbox->history.instances.has_forgotten;
+	return a->key &&
 	       apus_dp_predicate_eval(inbox->key_filter, a->key, a->key_bytes) != APUS_DP_REJECT;
 }
 

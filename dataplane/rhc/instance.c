@@ -225,6 +225,7 @@ void apus_dp_instances_drop(struct apus_dp_instances *t, struct apus_dp_instance
 	const uint32_t idx = apus_dp_instance_idx(i);
 
 	apus_invariant(apus_dp_instance_is_in(i, APUS_DP_IDLE) && i->first == NONE && i->pins == 0);
+	t->has_forgotten |= i->ever_stored;
 	apus_dp_deadlines_stop(&t->deadlines, idx, t->clock);
 	while (i->listed)
 		apus_dp_instances_list(t, i, __builtin_ctz(i->listed), false);

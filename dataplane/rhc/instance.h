@@ -114,7 +114,8 @@ struct apus_dp_instances_options {
 struct apus_dp_instances {
 	struct apus_dp_instance *items; /* the lines of `keys` */
 	uint8_t epoch;                  /* events so far */
-	bool keeps_idle; /* a watch list bounds the table, so it grows rather than evict */
+	bool keeps_idle;    /* a watch list bounds the table, so it grows rather than evict */
+	bool has_forgotten; /* the application may know an instance that the table lacks */
 	uint32_t event_count;
 	struct apus_mono clock; /* the latest time seen */
 	struct apus_dp_keytable keys;

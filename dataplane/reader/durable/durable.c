@@ -295,6 +295,7 @@ void apus_dp_durable_forget_replaced(struct apus_dp_reader_state *s,
 static bool recall_instance(struct apus_dp_reader *r, const struct apus_dp_arrival *a,
 			    struct apus_dp_instance *i)
 {
+	r->inbox.history.instances.has_forgotten |= r->durable.has_past;
 	if (!r->durable.has_past || r->inbox.history.options.keeps_disposes || a->has_data ||
 	    !(a->change & APUS_DP_DISPOSE) || (i && i->ever_stored) ||
 	    (!a->key && r->key_plan->max_bytes) ||

@@ -130,10 +130,11 @@ static void a_restarted_writer_cancels_forgotten_keys(void **)
 {
 	constexpr uint32_t COUNT = 500;
 
-	for (enum route route = 0; route < ROUTES; route++) {
+	for (int run = 0; run <= ROUTES; run++) {
 		struct fixture f;
 
-		prepare(&f, route);
+		prepare(&f, run % ROUTES);
+		f.options.filter_expression = run == ROUTES ? "price < 50" : nullptr;
 		begin(&f);
 		for (uint32_t id = 1; id <= COUNT; id++)
 			assert_int_equal(apus_write(f.w, &(struct order){id}), 0);
@@ -189,7 +190,7 @@ static void a_dispose_that_can_get_no_instance_is_counted(void **)
 static void a_filter_hides_the_keys_that_it_excludes(void **)
 {
 	static const char *const cases[][2] = {
-		{"price > 50", "-1 -2 -3"},
+		{"price > 50", ""},
 		{"id = %0", "-2"},
 		{"id <> %0 AND price > 50", "-1 -3"},
 		{"price BETWEEN 50 AND 60 AND id IN (1, 2)", "-1 -2"},
