@@ -129,6 +129,15 @@ endif
 if 'aeron' in routes_kinds
   desk_carriers += {'aeron': [['desk/aeron.c', 'desk/flat.c'], [bench_aeron]]}
 endif
+if 'cyclone' in routes_kinds
+  # Under another name, so that no program of this folder takes its header for that of Apus's compiler.
+  desk_idl = configure_file(input: 'desk/types.idl', output: 'desk_peer.idl', copy: true)
+  desk_carriers += {'cyclone': [['desk/cyclone.c', custom_target('desk-peer-idl', input: desk_idl,
+    output: ['desk_peer.c', 'desk_peer.h'], command: [bench_idlc, '-o', '@OUTDIR@', '@INPUT@'])], [bench_cyclone]]}
+endif
+if 'fastdds' in routes_kinds
+  desk_carriers += {'fastdds': [['desk/fastdds.cc'], [fastdds]]}
+endif
 if dpdk_dep.found()
   desk_carriers += {'frames': [['desk/frames.c', 'desk/flat.c', bare_port], [dpdk_internal_dep]]}
 endif
@@ -140,7 +149,7 @@ foreach name, parts : desk_carriers
   if name == 'frames'
     desk_routes = {'memif': ['--route', 'port', '--set', 'dpdk.port=net_memif0,role=server|net_memif0,role=client']}
   endif
-  foreach route, words : name == 'aeron' ? {} : desk_routes
+  foreach route, words : name in ['aeron', 'cyclone', 'fastdds'] ? {} : desk_routes
     test('bench_desk_@0@_@1@'.format(name, route), find_program('../scripts/lib/alone'), suite: 'bench', timeout: 90,
       args: [desk, words, '--type', 'book', '--topics', '16', '--burst', '8', '--ms', '10'])
   endforeach

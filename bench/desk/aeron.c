@@ -14,6 +14,7 @@
 
 #define SOCKET_BYTES (2 << 20) /* as in Aeron's low-latency sample */
 #define FIRST_STREAM 10
+#define FLOOD_BATCH  64  /* messages of each stream that a flood gathers, a few datagrams' worth */
 #define RARELY       256 /* polls between two runs of work that no sample waits for */
 
 static aeron_driver_context_t *driver_context;
@@ -23,6 +24,8 @@ static aeron_t *client;
 static aeron_exclusive_publication_t *publications[DESK_TOPICS_MAX];
 static aeron_subscription_t *subscriptions[DESK_TOPICS_MAX];
 static pid_t leader;
+static uint32_t unsent_count; /* messages since the driver last ran */
+static bool has_written;      /* since the latest poll */
 
 static int must(int rc)
 {
@@ -54,7 +57,14 @@ static void run_all(void)
 void carrier_poll(void)
 {
 	static uint32_t polls;
+	/* A sender thread that is busy lets messages gather, and so fills its datagrams. */
+	const bool gathers = desk.is_flood && desk.route == DESK_UDP && has_written &&
+			     unsent_count < FLOOD_BATCH * (uint32_t)desk.topic_count;
 
+	has_written = false;
+	if (gathers)
+		return;
+	unsent_count = 0;
 	if (++polls % (16 * RARELY) == 0)
 		run_all();
 	else if (driver && (desk.route == DESK_UDP || polls % RARELY == 0))
@@ -144,6 +154,8 @@ void carrier_write(const struct desk_event *event)
 	while (aeron_exclusive_publication_offer(publications[event->topic], message, bytes, NULL,
 						 NULL) < 0)
 		run_all();
+	unsent_count++;
+	has_written = true;
 	flat_sent();
 }
 

@@ -57,7 +57,9 @@ static struct {
 } * shared;
 
 static int64_t start_ns, counted_from_ns;
-static uint64_t newest, flood_count;
+static uint64_t flood_count;
+/* Release and acquire: a listener that stores it has counted that sample, and subscribe() reads the counts. */
+static _Atomic uint64_t newest;
 
 /* ---- the feed ---- */
 
@@ -91,14 +93,14 @@ static void draw_plan(void)
 
 void desk_arrived(const struct desk_head *sample)
 {
-	if (sample->number > newest)
-		newest = sample->number;
-	if (sample->due_ns < counted_from_ns)
-		return;
-	if (desk.is_flood)
+	if (sample->due_ns >= counted_from_ns && desk.is_flood)
 		flood_count++;
-	else
+	else if (sample->due_ns >= counted_from_ns)
 		histogram_add(&shared->delays, (uint64_t)(now_ns() - start_ns - sample->due_ns));
+	/* Relaxed: only the callers of this function store it. */
+	if (sample->number > atomic_load_explicit(&newest, memory_order_relaxed))
+		atomic_store_explicit(&newest, sample->number,
+				      memory_order_release); /* see above */
 }
 
 static void write_event(const struct planned *event, uint64_t number, int64_t due_ns)

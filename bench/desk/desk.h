@@ -8,7 +8,14 @@
 #ifndef APUS_BENCH_DESK_H
 #define APUS_BENCH_DESK_H
 
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#else
 #include "bench/common/common.h"
+#endif
 
 #define DESK_SYMBOLS      8192
 #define DESK_SYMBOL_BYTES 16
@@ -31,9 +38,9 @@ struct desk_options {
 		window; /* set by a carrier without flow control: the most samples that a flood has under way */
 	bool reads_alone; /* set by a carrier whose carrier_read() needs no carrier_poll() */
 	const char *settings[16]; /* of this side */
+	int has_last;             /* a DDS writer keeps each symbol's last value for late readers */
 	/* Only Apus has the rest. */
 	int call;       /* enum desk_call */
-	int has_last;   /* the writers keep each symbol's last value for late readers */
 	int depth;      /* of the readers' KEEP_LAST; 0: KEEP_ALL */
 	int has_filter; /* which every sample passes */
 	int has_standby; /* each topic has a silent second writer, exclusive ownership and a deadline */
@@ -58,7 +65,7 @@ extern struct desk_options desk;
 
 /* ---- desk.c, for the carriers ---- */
 
-/** The reading loop has a sample. */
+/** The reading loop has a sample. Or a listener has it, and then one thread at a time may call. */
 void desk_arrived(const struct desk_head *sample);
 
 /* ---- flat.c, for carriers of plain bytes. Both sides look a symbol up, as DDS finds an instance. ---- */
@@ -97,5 +104,9 @@ void carrier_poll(void);
 void carrier_write(const struct desk_event *event);
 /** Reads what each topic has. */
 void carrier_read(void);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif

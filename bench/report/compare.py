@@ -12,8 +12,10 @@ import os
 import statistics
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any, Optional
 
 import bench_ports
@@ -27,6 +29,8 @@ Result = dict[str, Any]
 PLACEMENT_WAIT_S = 120
 # Shorter trials could not tell a row's tunings apart, so the first one is used.
 SHORTEST_TRIAL_MS = 50
+# In a row's options, this stands for the second of the chosen cores.
+SECOND_CORE = "@core"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,6 +56,7 @@ class Row:
     tunings: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     is_lossless: bool = False  # a stream that loses a sample has no rate
     needs_roudi: bool = False
+    needs_daemon: bool = False  # the I/O daemon serves the first side of the link, from the second core
 
     @property
     def needs_both_placements(self) -> bool:
@@ -113,6 +118,23 @@ def connect(link: Link, ident: str) -> Iterator[list[str]]:
         subprocess.run([bench_transports.NETNS, "down", ident], check=False)
 
 
+@contextlib.contextmanager
+def io_daemon(build: str, netns: str, core: str) -> Iterator[list[str]]:
+    """Yields the environment in which an application finds the daemon."""
+    with tempfile.TemporaryDirectory() as folder:
+        place = [f"XDG_RUNTIME_DIR={folder}"]
+        daemon = subprocess.Popen(["ip", "netns", "exec", netns, "env", *place, os.path.join(build, "tools", "apus"),
+                                   "worker", *settings("interfaces=va", "worker.idle=poll", f"worker.cores={core}")],
+                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        try:
+            while daemon.poll() is None and not any(path.is_socket() for path in Path(folder).rglob("*")):
+                time.sleep(0.01)
+            yield place
+        finally:
+            daemon.terminate()
+            daemon.wait()
+
+
 def run_block(command: list[str]) -> Result:
     """A result with the key "failure" says why there are no figures."""
     try:
@@ -168,10 +190,15 @@ class Rig:
 
     def block(self, row: Row, mode: str, milliseconds: int, tuning: str) -> Result:
         milliseconds = min(60_000, math.ceil(milliseconds / 2) if mode == "latency" else milliseconds)
-        block = run_placed(["env", *map("=".join, row.environment.items()),
-                            bench_routes.program(row.program, self.build), "--feed", "--cores", self.chosen.cores,
-                            "--mode", mode, "--ms", str(milliseconds), "--warm-up", str(min(100, milliseconds // 2)),
-                            *self.ends[row.link], *row.options, *tuning.split()], self.chosen.placement)
+        core, ends = self.chosen.cores.split(",")[1], self.ends[row.link]
+        with (io_daemon(self.build, ends[1].split(",")[0], core) if row.needs_daemon
+              else contextlib.nullcontext([])) as place:
+            block = run_placed(["env", *place, *map("=".join, row.environment.items()),
+                                bench_routes.program(row.program, self.build), "--feed", "--cores", self.chosen.cores,
+                                "--mode", mode, "--ms", str(milliseconds),
+                                "--warm-up", str(min(100, milliseconds // 2)), *ends,
+                                *(word.replace(SECOND_CORE, core) for word in row.options), *tuning.split()],
+                               self.chosen.placement)
         self.placement = block.get("placement", self.placement)
         if row.is_lossless and block.get("received") != block.get("sent"):
             return {"failure": f"{block['received']} of {block['sent']} samples arrived"}

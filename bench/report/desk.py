@@ -10,6 +10,7 @@ from compare import Column, Group, Link, Result, Row, settings
 
 HAND, FRAMES, AERON, APUS = "by hand", "bare frames", "Aeron", "Apus"
 BY_POLL, TAKES, URING = f"{APUS}, send.thread = worker", f"{APUS}, takes", f"{APUS}, io_uring, send.thread = worker"
+CYCLONE, FAST_DDS = "Cyclone DDS", "Fast DDS"
 BURSTS = ["--burst", "8"]
 ROUTES = {"shared memory": "shm", "UDP": "udp"}
 PORTS = ("memif", "AF_XDP")
@@ -47,6 +48,8 @@ UDP = {
 }
 PORT = {name: SHARED_MEMORY[name]
         for name in (TICKS, LEADING, "quotes in bursts, 64 topics", "books in bursts, 16 topics", FLOOD)}
+# Debian's Cyclone DDS runs over UDP only.
+OTHER_DDS = {"UDP": {CYCLONE: "desk_cyclone", FAST_DDS: "desk_fastdds"}, "shared memory": {FAST_DDS: "desk_fastdds"}}
 # Further ways to read the leading feed in shared memory. The references have no counterpart.
 BY_TAKES = ["--call", "values"]
 VARIANTS = {
@@ -67,6 +70,8 @@ def contenders(transport: str, name: str, options: list[str], more: dict[str, li
     ways: dict[str, list[str]] = {APUS: [], **more}
     return [Row(topic, HAND, "desk_hand", options, modes=("stream",)),
             Row(topic, AERON, "desk_aeron", options, modes=("stream",)),
+            *(Row(topic, label, program, options, AERON, ("stream",), second_reference=HAND)
+              for label, program in OTHER_DDS[transport].items() if name in (LEADING, FLOOD)),
             *(Row(topic, label, "desk_apus", options + words, AERON, ("stream",), second_reference=HAND)
               for label, words in ways.items())]
 
@@ -117,7 +122,8 @@ def name_at(rate: int) -> str:
 def manual_rows(build: str) -> list[Row]:
     """The rows of the manual's tables, and then the other rates of its plot."""
     return [*(row for row in rows(build)
-              if is_in_table(row.topic) and row.label in (HAND, FRAMES, AERON, APUS, BY_POLL, URING, TAKES)),
+              if is_in_table(row.topic)
+              and row.label in (HAND, FRAMES, AERON, CYCLONE, FAST_DDS, APUS, BY_POLL, URING, TAKES)),
             *(row for transport in ROUTES for rate in RATES if rate != USUAL_RATE
               for row in contenders(transport, name_at(rate), [*QUOTES, "--rate", str(rate)], {}))]
 

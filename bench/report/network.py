@@ -12,9 +12,10 @@ import os
 import bench_transports
 import formats
 import plot
-from compare import Column, Group, Link, Result, Row, settings
+from compare import SECOND_CORE, Column, Group, Link, Result, Row, settings
 
 STREAM = ("stream",)
+ONE_THREAD = "kernel, one thread"
 NAMES = {"apus": "Apus", "aeron": "Aeron", "cyclone": "Cyclone DDS", "fastdds": "Fast DDS", "iceoryx": "iceoryx"}
 # The window is below the number of symbols, so no quote replaces one that the reader has not taken.
 TOPICS: dict[str, list[str]] = {"market data": ["--market", "--window", "4096"], "plain": []}
@@ -58,11 +59,22 @@ def filter_rows(build: str) -> list[Row]:
     return rows
 
 
+def offload_rows() -> list[Row]:
+    """One thread drives both ends, so that the second core is free to do the first end's I/O."""
+    ways = {"Apus, socket": settings("transport=socket"),
+            "Apus, SQPOLL": settings("transport=io_uring|socket", f"uring.sqpoll={SECOND_CORE}|no"),
+            "Apus, I/O daemon": settings("transport=worker|socket")}
+    return [Row(ONE_THREAD, label, "apus", [*SOCKETS, "--one-thread", *words],
+                "Apus, socket" * (label != "Apus, socket"), link=Link(), needs_daemon="daemon" in label)
+            for label, words in ways.items()]
+
+
 def bypass_rows(build: str) -> list[Row]:
     rows = [Row("kernel", "Apus, socket", "apus", SOCKETS + settings("transport=socket"), link=Link()),
             Row("kernel", "Apus, io_uring", "apus", SOCKETS + settings("transport=io_uring"), "Apus, socket",
                 link=Link()),
             Row("kernel", "Apus, auto", "apus", SOCKETS + settings("transport=auto"), "Apus, socket", link=Link())]
+    rows += offload_rows()
     ports = (("AF_XDP", bench_transports.XDP, Link(is_bare=True)), ("memif", bench_transports.memif("bypass"), None))
     for name, device, link in ports * has_dpdk(build):
         rows += [Row(name, "bare frames", "frames", settings("dpdk.port=" + device, PACKED), link=link),

@@ -152,9 +152,16 @@ def bypass_jobs(bench: Bench) -> list[Job]:
     def empty_poll(row: Row) -> Result:
         return output(*network.empty_poll_command(row, bench.program("empty_poll"), bench.chosen.cores.split(",")[0]))
 
+    def unplaced(job: Job) -> Result:
+        """One thread cannot time a cache line between the cores."""
+        return {key: value for key, value in job.run().items() if key != "placement"}
+
     rows = [row for row in network.bypass_rows(bench.build) if row.topic != "XDP program" and row.label != "Apus, auto"]
-    return bench.routes(rows) + [Job(row.topic, row.label, partial(bench.placed, partial(empty_poll, row)),
-                                     tuple(filter(None, [row.reference]))) for row in rows if row.program == "apus"]
+    return [*(dataclasses.replace(job, run=partial(bench.placed, partial(unplaced, job)))
+              if job.topic == network.ONE_THREAD else job for job in bench.routes(rows)),
+            *(Job(row.topic, row.label, partial(bench.placed, partial(empty_poll, row)),
+                  tuple(filter(None, [row.reference])))
+              for row in rows if row.program == "apus" and row.topic != network.ONE_THREAD)]
 
 
 def tick_jobs(bench: Bench) -> list[Job]:
@@ -285,7 +292,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], list[Job]], int, int]] = {
     "discovery": (discovery_jobs, 75, 3),
     "robot": (robot_jobs, 240, 3),
     "subscribers": (subscriber_jobs, 60, 5),
-    "bypass": (bypass_jobs, 55, 5),
+    "bypass": (bypass_jobs, 75, 5),
     "tick": (tick_jobs, 30, 7),
     "write": (write_jobs, 20, 5),
     "load": (load_jobs, 100, 5),

@@ -199,17 +199,19 @@ def summary_table(rows: list[Result]) -> str:
 
     def line(transport: str, feed: str, columns: Sequence[Column]) -> list[str]:
         topic, is_port = f"{transport}, {feed}", transport in desk.PORTS
-        parts = [part for part in placed([row for row in rows if row["topic"] == topic]).values()
-                 if part.median(topic, desk.APUS, columns[0].key)]
+        found = [row for row in rows if row["topic"] == topic]
+        ours = desk.BY_POLL if any(row["label"] == desk.BY_POLL for row in found) else desk.APUS
+        parts = [part for part in placed(found).values() if part.median(topic, ours, columns[0].key)]
+        others = [label * (label in desk.OTHER_DDS.get(transport, ())) for label in (desk.CYCLONE, desk.FAST_DDS)]
         return [", ".join(filter(None, [ROUTE_NAMES.get(transport, transport),
                                         " / ".join(part.placement for part in parts)])),
                 *(label and (" / ".join(figure(part, topic, label, columns) for part in parts) or NO_RUNS)
-                  for label in (desk.APUS, desk.FRAMES if is_port else desk.HAND, "" if is_port else desk.AERON))]
+                  for label in (ours, "" if is_port else desk.AERON, *others, desk.FRAMES if is_port else desk.HAND))]
 
     figures = {"Delay, p50 (p99)": (desk.LEADING, TABLES["desk"][1]), "Highest rate": (desk.FLOOD, (RATE,))}
-    return table(["Figure", "Transport, cores", "Apus", "Bare frames, socket or ring", "Aeron"],
+    return table(["Figure", "Transport, cores", "Apus", "Aeron", desk.CYCLONE, desk.FAST_DDS, "Bare reference"],
                  [[title, *line(transport, *what)] for title, what in figures.items()
-                  for transport in desk.TRANSPORTS], "").rstrip()
+                  for transport in ("memif", *desk.ROUTES)], "").rstrip()
 
 
 def subscriber_lines(figures: Figures) -> list[list[str]]:

@@ -85,7 +85,7 @@ class Tables(unittest.TestCase):
                 made_up(self.FEED, "Aeron", near=self.delays(100), far=self.delays(500)))
         summary, table = (rendered(name, "desk", *rows) for name in ("desk.summary", "desk"))
         self.assertIn("| shared memory, near / far | 150 ns (900 ns) / 400 ns (900 ns) |", summary)
-        self.assertIn("| 100 ns (900 ns) / 500 ns (900 ns) |\n", summary)
+        self.assertIn("| 100 ns (900 ns) / 500 ns (900 ns) |  | Not measured", summary)
         self.assertIn(f"| shared memory, far | {desk.LEADING} | Apus | 400 ns | 900 ns |", table)
         self.assertNotIn("never", summary + table)
 
@@ -98,7 +98,7 @@ class Tables(unittest.TestCase):
     def test_the_summary_leaves_out_a_placement_that_only_a_reference_met(self):
         rows = (made_up(self.FEED, "Apus", near=self.delays(150)),
                 made_up(self.FEED, desk.HAND, near=self.delays(100), far=self.delays(300)))
-        self.assertIn("| shared memory, near | 150 ns (900 ns) | 100 ns (900 ns) |",
+        self.assertIn("| shared memory, near | 150 ns (900 ns) | Not measured |  | Not measured | 100 ns (900 ns) |",
                       rendered("desk.summary", "desk", *rows))
 
     def test_ports_lead_and_stay_apart(self):
@@ -107,10 +107,9 @@ class Tables(unittest.TestCase):
                 made_up(f"memif, {desk.LEADING}", "Apus", near=self.delays(400)) | {"references": ["bare frames"]},
                 made_up(f"AF_XDP, {desk.FLOOD}", "Apus", far={"samples_per_second": [3e6]}))
         summary, delays, rates = (rendered(name, "desk", *rows) for name in ("desk.summary", "desk", "desk.rate"))
-        self.assertEqual(summary.splitlines()[2:4], [
-            "| Delay, p50 (p99) | DPDK on memif, near | 400 ns (900 ns) | 200 ns (900 ns) |  |",
-            "|  | DPDK on AF_XDP | Not measured | Not measured |  |"])
-        self.assertIn("|  | DPDK on AF_XDP, far | 3.00 M/s | Not measured |  |", summary)
+        self.assertEqual(summary.splitlines()[2:5:2], [
+            "| Delay, p50 (p99) | DPDK on memif, near | 400 ns (900 ns) |  |  |  | 200 ns (900 ns) |",
+            "|  | kernel UDP socket" + " | Not measured" * 5 + " |"])
         self.assertIn(f"| memif, near | {desk.LEADING} | bare frames | 200 ns | 900 ns |\n"
                       "|  |  | Apus | 400 ns, 2.0× | 900 ns |\n| shared memory, near |", delays)
         self.assertIn("| AF_XDP | Not measured |", delays)
