@@ -62,6 +62,10 @@ inline void require(bool condition, const char *text, rmw_ret_t result = RMW_RET
 		throw Failure{result, text};
 }
 
+/** For the two calls where ROS expects another result for a null argument before Kilted. */
+inline constexpr rmw_ret_t null_result =
+	RMW_SINCE(7, 4, 0) ? RMW_RET_INVALID_ARGUMENT : RMW_RET_ERROR;
+
 template <class... Types> void not_null(const Types *...pointers)
 {
 	require((pointers && ...), "an argument is null");

@@ -148,9 +148,7 @@ rmw_ret_t rmw_service_server_is_available(const rmw_node_t *node, const rmw_clie
 					  bool *is_available)
 {
 	return guarded([&] {
-		/* ROS's own tests expect the first result from Kilted on. */
-		require(node && client && is_available, "an argument is null",
-			RMW_SINCE(7, 4, 0) ? RMW_RET_INVALID_ARGUMENT : RMW_RET_ERROR);
+		require(node && client && is_available, "an argument is null", null_result);
 		check_ours(node);
 		*is_available = ClientHandle::of(client).core.has_server();
 	});

@@ -67,7 +67,7 @@ rmw_wait_set_t *rmw_create_wait_set(rmw_context_t *context, size_t)
 rmw_ret_t rmw_destroy_wait_set(rmw_wait_set_t *wait_set)
 {
 	return guarded([&] {
-		require(wait_set, "the wait set is null", RMW_RET_ERROR);
+		require(wait_set, "the wait set is null", null_result);
 		delete exchange_spare(&WaitSetHandle::of(wait_set));
 	});
 }
