@@ -3,6 +3,7 @@
  * The routes: which destinations a writer has, and what is the same for all samples to each of them.
  * They are derived anew when a snapshot is applied and when a reader starts or stops answering.
  */
+#include "base/buckets.h"
 #include "dataplane/writer/log.h"
 #include "dataplane/writer/send/join.h"
 
@@ -53,15 +54,21 @@ static bool is_served(const struct apus_dp_writer_state *s)
 	       !s->demoted;
 }
 
-/* The place of a destination in `by_addr`, or a free one. */
-static uint32_t *find_addr(struct apus_dp_writer *w, const struct apus_dp_addr *addr)
-{
-	uint32_t at = (uint32_t)XXH3_64bits(addr, sizeof(*addr)) & w->routes.bucket_mask;
+/* The bucket of an address in `by_addr`, or the empty one where it belongs. */
+struct bucket {
+	struct apus_buckets table;
+	uint32_t hash, at, destination;
+};
 
-	while (w->routes.by_addr[at] &&
-	       !apus_dp_addr_equal(&w->routes.destinations[w->routes.by_addr[at] - 1].addr, addr))
-		at = (at + 1) & w->routes.bucket_mask;
-	return &w->routes.by_addr[at];
+static struct bucket find_addr(const struct apus_dp_writer *w, const struct apus_dp_addr *addr)
+{
+	struct bucket b = {apus_buckets_over(w->routes.by_addr, w->routes.bucket_mask + 1),
+			   (uint32_t)XXH3_64bits(addr, sizeof(*addr))};
+
+	b.at = apus_buckets_find(&b.table, b.hash, addr, sizeof(*addr),
+				 &w->routes.destinations->addr, sizeof(*w->routes.destinations));
+	b.destination = apus_buckets_get(&b.table, b.at);
+	return b;
 }
 
 static bool listens_to(const struct apus_dp_writer_state *s, const struct apus_dp_addr *group)
@@ -135,16 +142,16 @@ static void add_to_address(struct apus_dp_writer *w, struct apus_dp_writer_state
 						  ? &s->match->multicast
 						  : &s->net.addr;
 	const struct apus_dp_writer_target own = apus_dp_writer_target_of(w, s);
-	uint32_t *place = find_addr(w, addr);
+	const struct bucket found = find_addr(w, addr);
 	struct apus_dp_destination *d;
 
-	if (*place && !w->config.role && !w->config.shows_filter) {
-		s->destination = *place - 1;
+	if (found.destination != APUS_BUCKETS_NONE && !w->config.role && !w->config.shows_filter) {
+		s->destination = found.destination;
 		d = &w->routes.destinations[s->destination];
 		d->target.reader.value = 0;
 	} else {
 		d = add_destination(w, s, APUS_DP_TO_NETWORK);
-		*place = w->routes.destination_count;
+		apus_buckets_set(&found.table, found.at, found.hash, s->destination);
 		d->addr = *addr;
 		d->target = own;
 		d->target.to = &d->addr;
@@ -227,7 +234,7 @@ static void add_group(struct apus_dp_writer *w, const struct apus_dp_addr *group
 	APUS_DP_EACH_MATCH (s, w)
 		if (is_used && s->net.reach.place == APUS_DP_JOINING && listens_to(s, group) &&
 		    !apus_dp_is_reliable(s))
-			w->routes.destinations[*find_addr(w, group) - 1].filtered = false;
+			w->routes.destinations[find_addr(w, group).destination].filtered = false;
 }
 
 static void derive_network(struct apus_dp_writer *w)

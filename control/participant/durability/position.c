@@ -9,6 +9,7 @@
 #include "control/participant/durability/internal.h"
 
 #include "base/error.h"
+#include "base/shared/text.h"
 
 #include <ctype.h>
 #include <endian.h>
@@ -105,23 +106,13 @@ int apus_ctl_position_read(const struct apus_start *start, const char *topic,
 
 struct printer {
 	const char *topic;
-	char *text;
-	size_t bytes, length;
+	struct apus_text text;
 	bool has_ranges;
 };
 
-static void append(struct printer *p, const char *word)
-{
-	const size_t more = strlen(word);
-
-	if (p->length + more < p->bytes)
-		memcpy(p->text + p->length, word, more + 1);
-	p->length += more;
-}
-
 static bool needs_shortening(const struct printer *p)
 {
-	return p->bytes >= APUS_POSITION_BYTES_MAX && p->length >= p->bytes;
+	return p->text.bytes >= APUS_POSITION_BYTES_MAX && apus_text_is_cut(&p->text);
 }
 
 static void print_head(void *printer, int64_t since_ns)
@@ -131,7 +122,7 @@ static void print_head(void *printer, int64_t since_ns)
 
 	snprintf(word, sizeof(word), POSITION_HEAD "1 %" PRId64 " %" PRId64, topic_hash(p->topic),
 		 since_ns);
-	append(p, word);
+	apus_text_append(&p->text, word);
 }
 
 /* A further range that does not fit is left out, so its samples come again. */
@@ -139,7 +130,9 @@ static void print_range(void *printer, const struct apus_feed_range *range)
 {
 	struct printer *p = printer;
 	/* A program with a buffer of that size may add a newline. */
-	const size_t room = p->bytes ? p->bytes - (p->bytes == APUS_POSITION_BYTES_MAX) : SIZE_MAX;
+	const size_t room = p->text.bytes
+				    ? p->text.bytes - (p->text.bytes == APUS_POSITION_BYTES_MAX)
+				    : SIZE_MAX;
 	const bool is_further = range->first > 1;
 	char word[WORD_BYTES];
 	uint64_t guid[2];
@@ -151,18 +144,18 @@ static void print_range(void *printer, const struct apus_feed_range *range)
 		 be64toh(guid[0]), be64toh(guid[1]), is_further ? '+' : ':',
 		 is_further ? range->first : range->last, is_further ? '-' : ':',
 		 is_further ? range->last : range->time_ns);
-	if (is_further && p->length + strlen(word) + strlen(POSITION_TAIL) >= room)
+	if (is_further && p->text.length + strlen(word) + strlen(POSITION_TAIL) >= room)
 		return;
 	p->has_ranges |= is_further;
-	append(p, word);
+	apus_text_append(&p->text, word);
 }
 
 static void print(struct printer *p, struct apus_reader *reader, size_t origins_max)
 {
-	*p = (struct printer){reader->topic, p->text, p->bytes};
+	*p = (struct printer){reader->topic, apus_text_begin(p->text.at, p->text.bytes)};
 	apus_dp_durable_position(reader, origins_max,
 				 &(struct apus_dp_position_visitor){print_head, print_range, p});
-	append(p, POSITION_TAIL);
+	apus_text_append(&p->text, POSITION_TAIL);
 }
 
 /* ---- the public calls ---- */
@@ -183,7 +176,7 @@ static int check_reader(const struct apus_reader *reader)
 int apus_reader_position(struct apus_reader *reader, char *text_out, size_t bytes)
 {
 	const int rc = check_reader(reader);
-	struct printer p = {.text = text_out, .bytes = bytes};
+	struct printer p = {.text = {text_out, bytes}};
 
 	if (rc != 0)
 		return rc;
@@ -192,11 +185,11 @@ int apus_reader_position(struct apus_reader *reader, char *text_out, size_t byte
 	print(&p, reader, SIZE_MAX);
 	if (needs_shortening(&p))
 		print(&p, reader, bytes / WORD_BYTES);
-	if (bytes && p.length >= bytes)
+	if (bytes && p.text.length >= bytes)
 		*text_out = '\0';
 	else if (bytes && p.has_ranges)
 		text_out[strlen(POSITION_HEAD)] = '2';
-	return (int)p.length;
+	return (int)p.text.length;
 }
 
 int apus_reader_resume_state(struct apus_reader *reader)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The origins that a reader knows, and the recent changes of its streams; see resume.h. */
+#include "base/buckets.h"
 #include "base/log.h"
 #include "dataplane/reader/durable/resume.h"
 #include "dataplane/reader/internal.h"
@@ -51,29 +52,39 @@ void apus_dp_resume_free(struct apus_dp_resume *p)
 	free(p);
 }
 
-/* The place in the index that has an origin, or is free for it. */
-static uint32_t *place_of(const struct apus_dp_resume *p, const struct apus_guid *guid)
+static uint32_t hash_of(const struct apus_guid *guid)
 {
-	const uint32_t mask = 2 * p->capacity - 1;
-	uint32_t i = (uint32_t)XXH3_64bits(guid, sizeof(*guid)) & mask;
+	return (uint32_t)XXH3_64bits(guid, sizeof(*guid));
+}
 
-	while (p->index[i] && !apus_guid_equal(&p->writers[p->index[i] - 1].guid, guid))
-		i = (i + 1) & mask;
-	return &p->index[i];
+static uint32_t look_up(const struct apus_dp_resume *p, const struct apus_guid *guid)
+{
+	const struct apus_buckets b = apus_buckets_over(p->index, 2 * p->capacity);
+
+	return apus_buckets_get(&b, apus_buckets_find(&b, hash_of(guid), guid, sizeof(*guid),
+						      &p->writers->guid, sizeof(*p->writers)));
+}
+
+static void add_to_index(struct apus_dp_resume *p, uint32_t idx)
+{
+	const struct apus_buckets b = apus_buckets_over(p->index, 2 * p->capacity);
+	const uint32_t hash = hash_of(&p->writers[idx].guid);
+
+	apus_buckets_set(&b, apus_buckets_locate(&b, hash, idx), hash, idx);
 }
 
 static void build_index(struct apus_dp_resume *p)
 {
 	memset(p->index, 0, 2 * (size_t)p->capacity * sizeof(*p->index));
 	for (uint32_t i = 0; i < p->count; i++)
-		*place_of(p, &p->writers[i].guid) = i + 1;
+		add_to_index(p, i);
 }
 
 struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,
 						  const struct apus_guid *guid)
 {
 	if (p->found >= p->count || !apus_guid_equal(&p->writers[p->found].guid, guid))
-		p->found = *place_of(p, guid) - 1U;
+		p->found = look_up(p, guid);
 	return p->found < p->count ? &p->writers[p->found] : NULL;
 }
 
@@ -149,7 +160,7 @@ struct apus_dp_resume_writer *apus_dp_resume_find_or_add(struct apus_dp_resume *
 		forget_oldest(p);
 	w = &p->writers[p->count++];
 	*w = (struct apus_dp_resume_writer){.guid = *guid, .time_ns = INT64_MIN};
-	*place_of(p, guid) = p->count;
+	add_to_index(p, p->count - 1);
 	return w;
 }
 

@@ -124,7 +124,7 @@ struct apus_dp_resume {
 	uint32_t capacity_max; /* lower only where a forgotten origin costs no sample */
 	uint32_t found;        /* the index that the last search gave */
 	struct apus_dp_resume_writer *writers;
-	uint32_t *index; /* by hash, of twice the capacity: a place in `writers` plus 1; 0: free */
+	uint32_t *index;   /* a hash table of `writers` (base/buckets.h), of twice the capacity */
 	uint64_t recent[]; /* origins.c */
 };
 
