@@ -72,7 +72,7 @@ struct apus_dp_shm_page {
 	/* So that a reliable reader can count what a killed writer still had for it: what its records and
 	 * `lost` will add up to when no sample waits in the history any more. */
 	apus_shm_word owed;
-	apus_shm_word passed; /* the writer's progress; see writer/order.h */
+	apus_shm_word passed; /* the writer's progress; see writer/progress.h */
 	/* Each sample up to this number has a record, is in `lost` or `owed`, or was not for the reader. It may lag. */
 	apus_shm_word covered;
 	uint8_t pad[96];

@@ -9,7 +9,7 @@
 #include "dataplane/flow/mirror.h"
 #include "dataplane/worker/replay.h"
 #include "dataplane/worker/worker.h"
-#include "dataplane/writer/order.h"
+#include "dataplane/writer/progress.h"
 #include "dataplane/writer/writer.h"
 #include "wire/rtps/next.h"
 #include "wire/rtps/group_probe.h"
@@ -407,7 +407,7 @@ static void on_progress(struct context *c, const struct apus_wire_progress *prog
 		    (s = first_for(c, progress->writer, progress->reader)))
 			apus_dp_order_progress(s, progress, c->now);
 	} else if (!(w = writer_for(c, progress->writer)) ||
-		   !apus_dp_order_answer(w, &reader, c->now)) {
+		   !apus_dp_progress_answer(w, &reader, c->now)) {
 		apus_counter_add(&c->worker->counters.rx_unmatched, 1);
 	}
 }

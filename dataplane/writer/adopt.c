@@ -7,7 +7,7 @@
  * Snapshot and states are both sorted by GUID, so one merge pass pairs them.
  */
 #include "dataplane/writer/log.h"
-#include "dataplane/writer/order.h"
+#include "dataplane/writer/progress.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/send/sender.h"
 
@@ -257,7 +257,7 @@ void apus_dp_writer_adopt(struct apus_dp_writer *writer, struct apus_mono now)
 	writer->worker->other_matches += writer->readers.match_count - writer->readers.shm_count;
 	writer->worker->has_shared |= writer->readers.shm_count > 0;
 	greet(writer, now);
-	apus_dp_order_adopt(writer, now);
+	apus_dp_progress_adopt(writer, now);
 	if (apus_dp_writes_replies(writer))
 		apus_dp_replies_sweep(writer, now);
 	apus_dp_writer_settle(writer);

@@ -12,7 +12,7 @@
 #include "dataplane/core/context.h"
 #include "base/list.h"
 #include "dataplane/writer/internal.h"
-#include "dataplane/writer/order.h"
+#include "dataplane/writer/progress.h"
 
 #include <apus/qos.h>
 
@@ -25,7 +25,7 @@ void apus_dp_writer_mark(struct apus_dp_writer *w, apus_seq seq, struct apus_dp_
 	if (!g)
 		return;
 	if (apus_dp_publisher_counts(g))
-		marks->group_seq = apus_dp_order_number(w, seq);
+		marks->group_seq = apus_dp_progress_number(w, seq);
 	if (g->coherent_depth == 0)
 		return;
 	if (w->sets.first == 0)
@@ -93,7 +93,7 @@ static void end_set(struct apus_dp_writer *w, apus_seq group_coherent, struct ap
 	if (w->sets.marker_count == w->sets.marker_max)
 		make_marker_room(w, now);
 	if (apus_dp_publisher_counts(w->config.publisher))
-		group_seq = apus_dp_order_number(w, w->seq.last + 1);
+		group_seq = apus_dp_progress_number(w, w->seq.last + 1);
 	w->sets.markers[w->sets.marker_count++] = (struct apus_dp_marker){
 		.seq = ++w->seq.last,
 		.first = w->sets.first,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The general path of a write, which checks the limits and grants the credit; see write.h. */
 #include "dataplane/writer/write.h"
-#include "dataplane/writer/order.h"
+#include "dataplane/writer/progress.h"
 #include "dataplane/writer/replies.h"
 #include "dataplane/writer/stored.h"
 #include "wire/cdr/program.h"
@@ -114,7 +114,7 @@ static bool make_room(struct apus_dp_writer *w, uint32_t idx, struct apus_mono n
 {
 	apus_dp_writer_purge(w, now);
 	if (!has_room(w, idx)) {
-		apus_dp_order_serve_others(w, now);
+		apus_dp_progress_serve_others(w, now);
 		apus_dp_writer_serve(w, now);
 	}
 	if (!has_room(w, idx) && w->readers.shm_count)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A writer's life and the timers that tend its history; see writer.h. */
 #include "dataplane/writer/send/sender.h"
-#include "dataplane/writer/order.h"
+#include "dataplane/writer/progress.h"
 
 #include <apus/participant.h>
 
@@ -89,7 +89,7 @@ void apus_dp_writer_leave(struct apus_dp_writer *writer, struct apus_mono now)
 		&writer->timers.slice,          &writer->timers.reach,
 		&writer->timers.answers};
 
-	apus_dp_order_leave(writer, now);
+	apus_dp_progress_leave(writer, now);
 	apus_dp_writer_send_rest(writer, now);
 	APUS_DP_EACH_MATCH (s, writer) {
 		apus_dp_writer_skip_to(s, writer->seq.sent);

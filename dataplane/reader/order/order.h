@@ -6,7 +6,7 @@
  *
  * - with a later change of its own;
  * - when another writer's change has that number, so a subscriber that gets every number needs no more;
- * - by telling its progress (writer/order.h).
+ * - by telling its progress (writer/progress.h).
  *
  * A change that is not due waits in front of the history, and is not acknowledged: in its writer's history, in its
  * log, or in a queue of held samples if it has come over the network. A history therefore has only what the

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The progress of a publisher's writers; see order.h. */
-#include "dataplane/writer/order.h"
+/* The progress of a publisher's writers; see progress.h. */
+#include "dataplane/writer/progress.h"
 
 #include "dataplane/writer/log.h"
 #include "dataplane/writer/send/sender.h"
@@ -86,7 +86,7 @@ static void tell_all(struct apus_dp_writer *w, struct apus_mono now)
 	apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer, next_round(g, g->order.retry_ns));
 }
 
-void apus_dp_order_tell(struct apus_dp_writer *w, struct apus_mono now)
+void apus_dp_progress_tell(struct apus_dp_writer *w, struct apus_mono now)
 {
 	if (w->config.publisher && apus_dp_timer_armed(&w->config.publisher->order.timer))
 		tell_all(w, now);
@@ -97,7 +97,7 @@ static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
 	tell_all(APUS_CONTAINER_OF(timer, struct apus_dp_publisher, order.timer)->order.first, now);
 }
 
-apus_seq apus_dp_order_number(struct apus_dp_writer *w, apus_seq seq)
+apus_seq apus_dp_progress_number(struct apus_dp_writer *w, apus_seq seq)
 {
 	struct apus_dp_publisher *g = w->config.publisher;
 	const struct apus_mono now = w->worker->clock.told;
@@ -118,7 +118,7 @@ apus_seq apus_dp_order_number(struct apus_dp_writer *w, apus_seq seq)
 }
 
 /* A reader may be new, or may have another route. */
-void apus_dp_order_adopt(struct apus_dp_writer *w, struct apus_mono now)
+void apus_dp_progress_adopt(struct apus_dp_writer *w, struct apus_mono now)
 {
 	struct apus_dp_publisher *g = w->config.publisher;
 
@@ -138,7 +138,7 @@ void apus_dp_order_adopt(struct apus_dp_writer *w, struct apus_mono now)
 	}
 }
 
-void apus_dp_order_serve_others(struct apus_dp_writer *w, struct apus_mono now)
+void apus_dp_progress_serve_others(struct apus_dp_writer *w, struct apus_mono now)
 {
 	const struct apus_dp_publisher *g = w->config.publisher;
 
@@ -149,13 +149,13 @@ void apus_dp_order_serve_others(struct apus_dp_writer *w, struct apus_mono now)
 			apus_dp_writer_serve(other, now);
 }
 
-void apus_dp_order_leave(struct apus_dp_writer *w, struct apus_mono now)
+void apus_dp_progress_leave(struct apus_dp_writer *w, struct apus_mono now)
 {
 	struct apus_dp_publisher *g = w->config.publisher;
 
 	if (!g)
 		return;
-	apus_dp_order_tell(w, now);
+	apus_dp_progress_tell(w, now);
 	if (w->order.link) {
 		APUS_DLIST_REMOVE(w, order.next, order.link);
 		w->order.link = NULL;
@@ -195,8 +195,8 @@ static void send_reached(struct apus_dp_writer *w, struct apus_dp_writer_state *
 		send_progress(w, s, seq - 1, marks->group_seq - 1);
 }
 
-bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *reader,
-			  struct apus_mono now)
+bool apus_dp_progress_answer(struct apus_dp_writer *w, const struct apus_guid *reader,
+			     struct apus_mono now)
 {
 	struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, reader);
 
@@ -208,7 +208,8 @@ bool apus_dp_order_answer(struct apus_dp_writer *w, const struct apus_guid *read
 	return true;
 }
 
-apus_seq apus_dp_order_passed_locally(struct apus_dp_writer *w, const struct apus_dp_reader *reader)
+apus_seq apus_dp_progress_passed_locally(struct apus_dp_writer *w,
+					 const struct apus_dp_reader *reader)
 {
 	const struct apus_dp_writer_state *s = apus_dp_writer_find_state(w, &reader->config.guid);
 
