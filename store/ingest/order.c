@@ -6,6 +6,8 @@
 #include "toolkit/common/terminal.h"
 #include "store/replication/mirror.h"
 
+#include <stdckdint.h>
+
 /* How long the histories of live writers take to reach a store that starts. */
 #define HISTORY_NS (3000 * NS_PER_MS)
 
@@ -57,7 +59,7 @@ bool keeper_is_alive(struct store *store, const struct source *s, int64_t wall_n
 	if (wall_ns >= w->alive_wall_ns && w->alive_group != store->groups) {
 		const int64_t left_ns = tap_lease_left(s);
 
-		if (__builtin_add_overflow(wall_now_ns(), left_ns, &w->alive_wall_ns)) {
+		if (ckd_add(&w->alive_wall_ns, wall_now_ns(), left_ns)) {
 			w->alive_wall_ns = 0; /* it is not matched yet */
 			return true;
 		}
@@ -203,11 +205,11 @@ void order_date(struct store *store, const struct source *s, const struct apus_r
 		time_ns > s->unseen.last_ns || (!has_clock && arrival == APUS_ARRIVAL_LIVE);
 	w->written_wall_ns = INT64_MAX;
 	if (w->is_past_history && arrival != APUS_ARRIVAL_AWAITED) {
-		if (__builtin_sub_overflow(arrived_ns, time_ns, &w->offset_ns))
+		if (ckd_sub(&w->offset_ns, arrived_ns, time_ns))
 			w->offset_ns = 0;
 	} else if (has_clock && time_ns < s->unseen.first_ns) {
 		w->written_wall_ns = date_by_participant(store, &s->unseen, change);
-	} else if (!__builtin_add_overflow(time_ns, w->offset_ns, &wall_ns) &&
+	} else if (!ckd_add(&wall_ns, time_ns, w->offset_ns) &&
 		   (!w->is_past_history || is_clearly_before(wall_ns, arrived_ns, LATE_NS))) {
 		w->written_wall_ns = wall_ns;
 		if (!has_clock && !w->is_past_history && wall_ns < w->appeared_wall_ns)

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <sys/stat.h>
+#include <stdckdint.h>
 #include <unistd.h>
 
 #include "toolkit/bag/storage.h"
@@ -364,9 +365,8 @@ static uint64_t after_start(const struct recording *r, int64_t ns)
 {
 	uint64_t sum;
 
-	return ns == APUS_INFINITE_NS || __builtin_add_overflow(r->start_ns, (uint64_t)ns, &sum)
-		       ? UINT64_MAX
-		       : sum;
+	return ns == APUS_INFINITE_NS || ckd_add(&sum, r->start_ns, (uint64_t)ns) ? UINT64_MAX
+										  : sum;
 }
 
 void recording_rewind(struct recording *r, int64_t from_ns, int64_t to_ns)

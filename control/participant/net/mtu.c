@@ -81,7 +81,7 @@ static uint32_t smallest_mtu(const struct apus_participant *p)
 	return least > 576 ? least : 576;
 }
 
-/* Two pieces fit an Ethernet frame, so one fits any path. The user vouches for fragment.bytes. */
+/* Two RTPS fragments fit an Ethernet frame, so one fits any path. The user vouches for fragment.bytes. */
 static uint32_t piece_count(const struct apus_participant *p)
 {
 	if (p->config.fragment_bytes >= 0 || smallest_mtu(p) < BASE_MTU + 4 ||
