@@ -191,8 +191,8 @@ class Rig:
     def block(self, row: Row, mode: str, milliseconds: int, tuning: str) -> Result:
         milliseconds = min(60_000, math.ceil(milliseconds / 2) if mode == "latency" else milliseconds)
         core, ends = self.chosen.cores.split(",")[1], self.ends[row.link]
-        with (io_daemon(self.build, ends[1].split(",")[0], core) if row.needs_daemon
-              else contextlib.nullcontext([])) as place:
+        with contextlib.ExitStack() as stack:
+            place = stack.enter_context(io_daemon(self.build, ends[1].split(",")[0], core)) if row.needs_daemon else []
             block = run_placed(["env", *place, *map("=".join, row.environment.items()),
                                 bench_routes.program(row.program, self.build), "--feed", "--cores", self.chosen.cores,
                                 "--mode", mode, "--ms", str(milliseconds),

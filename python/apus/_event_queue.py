@@ -52,7 +52,7 @@ class Event(NamedTuple):
 
 
 _KINDS = tuple(EventKind)
-_event_of: Callable[[Any], Event] = functools.partial(tuple.__new__, Event)
+_event_of: Callable[[Any], Any] = functools.partial(tuple.__new__, Event)
 
 
 class EventQueue(Entity):

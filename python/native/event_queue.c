@@ -72,7 +72,7 @@ static PyObject *detail_of(const struct apus_event *e, int64_t wall_offset_ns)
 		return PyBytes_FromStringAndSize((const char *)e->request, sizeof(*e->request));
 	if (e->kind == APUS_EVENT_REPLY || e->kind == APUS_EVENT_REQUEST_FAILED)
 		return Py_BuildValue("iL", e->result->code,
-				     (long long)(e->result->sent_time_ns + wall_offset_ns));
+				     (long long)e->result->sent_time_ns + wall_offset_ns);
 	return Py_NewRef(Py_None);
 }
 
@@ -90,7 +90,7 @@ static PyObject *row_of(const struct apus_event *e, PyObject *kinds, int64_t wal
 		return nullptr;
 	return Py_BuildValue("OONLLLy#KN", kind, PyTuple_GetItem(e->user, 1), data,
 			     (long long)e->source_time_ns,
-			     (long long)(e->reception_time_ns + wall_offset_ns), (long long)e->seq,
+			     (long long)e->reception_time_ns + wall_offset_ns, (long long)e->seq,
 			     &e->writer, (Py_ssize_t)sizeof(e->writer),
 			     (unsigned long long)(e->kind == APUS_EVENT_LOST ? e->lost_count : 0),
 			     detail_of(e, wall_offset_ns));

@@ -12,7 +12,6 @@
 #include "control/participant/entity/check.h"
 #include "control/participant/entity/endpoint.h"
 #include "control/participant/entity/event_queue.h"
-#include "control/participant/entity/event_queue.h"
 #include "control/participant/entity/writer_limits.h"
 #include "control/participant/net/net.h"
 #include "control/participant/shm/shm.h"
