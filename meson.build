@@ -40,14 +40,15 @@ add_project_arguments(cc.get_supported_arguments('-mtune=skylake',
   '-mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign'), language: 'c')
 
 # A release build optimises the libraries across files. Meson's b_lto would also do that for each of
-# the 200 test programs, which takes many minutes. So the objects hold machine code as well, and
-# only the targets that add `lto_link_args` use the link-time optimiser.
+# the 200 test programs, which takes many minutes. So beside tests or benchmarks the objects hold machine
+# code as well, and only the targets that add `lto_link_args` use the link-time optimiser.
 is_lto = cc.get_id() == 'gcc' and (get_option('b_lto') or get_option('optimization') == '3')
 lto_link_args = []
 if is_lto and not get_option('b_lto')
-  add_project_arguments('-flto', '-ffat-lto-objects', language: 'c')
-  add_project_link_arguments('-fno-lto', language: ['c', 'cpp'])
   lto_link_args = ['-flto', '-flto=auto'] # only the plain form cancels -fno-lto
+  is_fat = get_option('tests') or not get_option('bench').disabled()
+  add_project_arguments('-flto', is_fat ? '-ffat-lto-objects' : [], language: 'c')
+  add_project_link_arguments(is_fat ? '-fno-lto' : lto_link_args, language: ['c', 'cpp'])
 endif
 
 # Installed commands find the library from their own place, so the installed tree can be moved.
