@@ -142,7 +142,7 @@ def running_writer():
         for key in (1, 2, 3):
             write(key, key)
         desk.awaits(3, 3)
-        for history in ("depth=1", "history=keep_all"):
+        for history in ("history=keep_last:1", "history=keep_all"):
             late = net.apus("sub", "Tracks", *desk.idl, "--json", "--count", 3, "--timeout", 40, "--qos",
                             f"reliability=reliable,durability=persistent,{history}")
             equal(sorted(line["data"]["speed"] for line in late.wait()), [1, 2, 3], "the values")
