@@ -51,6 +51,7 @@ struct peer {
 	bool tells_readers;    /* a server has introduced it, and it announces its readers itself */
 	bool withheld;         /* something was not sent to it, for it could have amplified */
 	bool has_withheld_any; /* likewise, but only its proof ends this */
+	bool is_on_this_host; /* as of its arrival: this host may take over a peer's address later */
 	apus_seq refused
 		[2]; /* [is_writer] lowest number of a record there was no room for; 0: none */
 	uint16_t source_port;       /* servers: of the latest datagram */
@@ -240,8 +241,8 @@ bool apus_ctl_discovery_has_departed(const struct apus_ctl_discovery *d,
 /** Removes a participant that is known. A server that goes is sought again; what it told stays. */
 void apus_ctl_discovery_forget(struct apus_ctl_discovery *d, const struct apus_ctl_participant *p);
 
-/** A new participant has answered at its address. Removes those that had its socket before, and those
- *  that it has found dead on its host. */
+/** A new participant has answered at its address. Removes those that it has found dead on its host,
+ *  and those that had its socket on this host. */
 void apus_ctl_discovery_end_predecessors(struct apus_ctl_discovery *d,
 					 const struct apus_ctl_participant *p,
 					 struct apus_mono now);

@@ -106,15 +106,15 @@ static bool is_announced(const struct apus_ctl_participant *p, const struct apus
 	return false;
 }
 
-/* An equal address is not enough, because addresses move between hosts. Nor are equal announcements,
- * because hosts behind two NATs can have the same address. */
-static bool has_same_socket(const struct apus_ctl_participant *old,
+/* An equal address proves nothing about another host, because addresses move between hosts. */
+static bool has_same_socket(struct apus_ctl_discovery *d, const struct apus_ctl_participant *old,
 			    const struct apus_ctl_participant *p)
 {
 	const struct apus_wire_locators *was = &old->record.metatraffic_unicast;
 	const struct apus_wire_locators *is = &p->record.metatraffic_unicast;
 
-	return was->count == is->count &&
+	return peer_of(d, old)->is_on_this_host && peer_of(d, p)->is_on_this_host &&
+	       was->count == is->count &&
 	       memcmp(was->at, is->at, is->count * sizeof(is->at[0])) == 0 &&
 	       (apus_dp_addr_equal(&old->proof, &p->metatraffic) ||
 		(is_announced(old, &old->proof) && is_announced(p, &p->metatraffic)));
@@ -160,17 +160,19 @@ static bool may_succeed(const struct apus_ctl_discovery *d, const struct apus_ct
 	       (!d->ops.authorise || memcmp(&old->record.prefix, &p->record.prefix, 6) == 0);
 }
 
-/* Only an earlier arrival can be a predecessor, whichever answer is read first. */
+/* Only an earlier arrival can have lost its socket to `p`, whichever answer is read first. */
 void apus_ctl_discovery_end_predecessors(struct apus_ctl_discovery *d,
 					 const struct apus_ctl_participant *p, struct apus_mono now)
 {
 	struct apus_ctl_participant *old = apus_ctl_graph_next_participant(d->graph, NULL), *next;
+	bool is_earlier = true;
 
-	for (; old != p; old = next) {
+	for (; old; old = next) {
 		next = apus_ctl_graph_next_participant(d->graph, old);
-		if (old->local || !may_succeed(d, old, p) ||
+		is_earlier &= old != p;
+		if (old == p || old->local || !may_succeed(d, old, p) ||
 		    !(is_named_dead(old, p) ||
-		      (has_same_socket(old, p) && !may_share_socket(old, p))))
+		      (is_earlier && has_same_socket(d, old, p) && !may_share_socket(old, p))))
 			continue;
 		old->died = true;
 		apus_counter_add(&d->counters.restarted, 1);
@@ -227,6 +229,7 @@ int apus_ctl_discovery_keep(struct apus_ctl_discovery *d,
 	if (result == APUS_CTL_ADMITTED) {
 		memset(peer, 0, sizeof(*peer));
 		peer->arrived = peer->group_heard = now;
+		peer->is_on_this_host = p->same_host && !is_relayed(p);
 		count_arrival(d, now);
 		begin_unseen_time(p, heard);
 		p->is_known_server =

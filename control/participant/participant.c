@@ -863,6 +863,7 @@ static void close_parts(struct apus_participant *p)
 	apus_ctl_refilter_close(p);
 	apus_fresh_free(p->scratch, 1, sizeof(*p->scratch));
 	apus_ctl_profiles_release(p->entities->profiles);
+	apus_ctl_predecessors_free(&p->predecessors);
 	free(p->epoch);
 	apus_ctl_domain_listen_close(p);
 	pthread_mutex_destroy(&p->lock);

@@ -62,9 +62,9 @@ def start_feed(world):
                       '{"color":"RED","x":1,"y":2,"shapesize":30}')
 
 
-def restarted_reader(impl, extra):
+def restarted_reader(impl, extra, two_hosts):
     """Without the successor's word, the writer would wait for the lease, which outlasts the time-out."""
-    with World(two_hosts=True) as world:
+    with World(two_hosts=two_hosts) as world:
         pub = start_feed(world)
         first = world.sub(impl, "Square", count=0, timeout=120, extra=extra)
         first.wait_sample()
@@ -73,9 +73,9 @@ def restarted_reader(impl, extra):
         pub.kill()
 
 
-case("host/restarted-reader/apus")(functools.partial(restarted_reader, "apus", ("-s", "lease=600s")))
+case("host/restarted-reader/apus")(functools.partial(restarted_reader, "apus", ("-s", "lease=600s"), True))
 for _impl in ("cyclone", "fastdds"):
-    case("host/restarted-reader/" + _impl)(functools.partial(restarted_reader, _impl, ("--lease", "600")))
+    case("host/restarted-reader/" + _impl)(functools.partial(restarted_reader, _impl, ("--lease", "600"), False))
 
 
 @case("host/restarted-reader/other-ports")
@@ -88,6 +88,23 @@ def restarted_on_other_ports():
         first.wait_sample()
         first.process.kill()
         world.apus("ls", "--wait", "0.1", "-s", "interfaces=lo", *own, host="b").wait(30)
+        world.sub("apus", "Square", count=2000, timeout=60, extra=own).finish(90)
+        pub.kill()
+
+
+@case("host/restarted-reader/among-many-dead")
+def restarted_among_many_dead():
+    """An announcement names 32 of the dead. The others surround the reader, whatever its prefix."""
+    with World(two_hosts=True) as world:
+        folder = f"{world.directory}/b"
+        own = ("-s", "lease=600s", "-s", "shm=off", "-s", f"stats.directory={folder}")
+        pub = start_feed(world)
+        first = world.sub("apus", "Square", count=0, timeout=120, extra=own)
+        first.wait_sample()
+        first.process.kill()
+        for tag in (*range(100), *range(2**32 - 100, 2**32)):
+            with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as dead:
+                dead.bind(f"{folder}/1-{tag:024x}")
         world.sub("apus", "Square", count=2000, timeout=60, extra=own).finish(90)
         pub.kill()
 

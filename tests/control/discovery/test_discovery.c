@@ -885,7 +885,40 @@ static int authorise_all(void *user, const struct apus_wire_endpoint_record *rec
 	return (int)bytes;
 }
 
-static void a_successor_ends_its_predecessor(void **state)
+static void take_address(struct world *w, uint8_t host)
+{
+	const struct apus_ctl_locator_policy policy = {
+		.own_count = 1, .own = {apus_dp_addr_v4((uint8_t[]){10, 0, 0, host}, 0)}};
+
+	apus_ctl_discovery_set_policy(w->d, &policy);
+}
+
+static void an_address_that_moves_ends_nobody(void **)
+{
+	static const uint16_t vendors[] = {APUS_WIRE_VENDOR, APUS_WIRE_VENDOR_CYCLONE,
+					   APUS_WIRE_VENDOR_FASTDDS};
+	/* Our address before and after: 10.0.0.5 moves between two other hosts, to ours, and from ours. */
+	static const uint8_t own[][2] = {{1, 1}, {1, 5}, {5, 1}};
+	static struct world w;
+
+	for (size_t v = 0; v < APUS_ARRAY_LENGTH(vendors); v++) {
+		for (size_t i = 0; i < APUS_ARRAY_LENGTH(own); i++) {
+			struct apus_prefix second = fixture_prefix(1);
+
+			second.bytes[2]++;
+			open_world(&w, false);
+			w.graph->config.await_proof = true;
+			take_address(&w, own[i][0]);
+			arrive_at(&w, fixture_prefix(1), vendors[v], 5, 5, true);
+			take_address(&w, own[i][1]);
+			arrive_at(&w, second, vendors[v], 5, 5, true);
+			assert_true(knows(&w, 1));
+			close_world(&w);
+		}
+	}
+}
+
+static void a_successor_on_this_host_ends_its_predecessor(void **state)
 {
 	enum { APUS = APUS_WIRE_VENDOR, CYCLONE = APUS_WIRE_VENDOR_CYCLONE };
 	/* The first has announced 10.0.0.5 from there. `differs` is a byte of the second's prefix. */
@@ -917,6 +950,7 @@ static void a_successor_ends_its_predecessor(void **state)
 		w.graph->config.await_proof = true;
 		w.d->ops.authorise = rows[i].is_secured ? authorise_all : NULL;
 		second.bytes[rows[i].differs]++;
+		take_address(&w, 5);
 		arrive_at(&w, fixture_prefix(1), rows[i].vendor, 5, 5, true);
 		arrive_at(&w, second, rows[i].vendor, rows[i].host, rows[i].source,
 			  rows[i].answers);
@@ -1166,7 +1200,8 @@ int main(void)
 		cmocka_unit_test(workers_note_whom_they_hear),
 		cmocka_unit_test(the_next_turn_is_not_after_the_first_lease),
 		cmocka_unit_test(a_restart_under_the_same_address_is_somebody_new),
-		cmocka_unit_test(a_successor_ends_its_predecessor),
+		cmocka_unit_test(an_address_that_moves_ends_nobody),
+		cmocka_unit_test(a_successor_on_this_host_ends_its_predecessor),
 		cmocka_unit_test(a_successor_names_its_dead_predecessor),
 		cmocka_unit_test(our_endpoints_are_written_changed_and_ended),
 		cmocka_unit_test(what_found_no_room_is_asked_for_once_there_is),
