@@ -21,7 +21,7 @@ struct apus_dp_mapping {
 	const struct apus_dp_array *array; /* during a resize: what it will hold; else NULL */
 };
 
-static uint8_t *start_of(const struct apus_dp_array *array)
+uint8_t *apus_dp_array_start(const struct apus_dp_array *array)
 {
 	uint8_t *start;
 
@@ -34,9 +34,9 @@ static bool widens(const struct apus_dp_array *array)
 	return array->old_item_bytes && array->old_item_bytes != array->item_bytes;
 }
 
-static void move(const struct apus_dp_array *array, uint8_t *to)
+void apus_dp_array_move(const struct apus_dp_array *array, uint8_t *to)
 {
-	const uint8_t *from = start_of(array);
+	const uint8_t *from = apus_dp_array_start(array);
 
 	memcpy(array->pointer, (const void *)&to, sizeof(to));
 	if (array->keep_count && !widens(array) && to != from)
@@ -59,7 +59,7 @@ static bool map(struct apus_dp_block *block, const struct apus_dp_array *array)
 	struct apus_dp_mapping *m = array->keep_count && !widens(array) ? block->mappings : NULL;
 	bool is_extended;
 
-	while (m && m->base != start_of(array))
+	while (m && m->base != apus_dp_array_start(array))
 		m = m->next;
 	is_extended = m != NULL;
 	if (!m && (m = calloc(1, sizeof(*m)))) {
@@ -84,7 +84,7 @@ static void unmap_unused(struct apus_dp_block *block, const struct apus_dp_array
 		bool is_used = false;
 
 		for (size_t i = 0; i < count; i++)
-			is_used |= m->base && m->base == start_of(&arrays[i]);
+			is_used |= m->base && m->base == apus_dp_array_start(&arrays[i]);
 		m->array = NULL;
 		if (is_used) {
 			link = &m->next;
@@ -123,10 +123,11 @@ int apus_dp_block_resize(struct apus_dp_block *block, const struct apus_dp_array
 	}
 	for (const struct apus_dp_array *a = arrays; a < end; a++)
 		if (!is_large(a, budget))
-			move(a, apus_shm_reserve_part(memory.base, &at, a->count, a->item_bytes));
+			apus_dp_array_move(a, apus_shm_reserve_part(memory.base, &at, a->count,
+								    a->item_bytes));
 	for (const struct apus_dp_mapping *m = block->mappings; m; m = m->next)
 		if (m->array)
-			move(m->array, m->base);
+			apus_dp_array_move(m->array, m->base);
 	unmap_unused(block, arrays, array_count);
 	apus_shm_unreserve(&block->memory);
 	block->memory = memory;

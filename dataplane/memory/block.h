@@ -32,6 +32,10 @@ struct apus_dp_array {
 		&(at), (count), sizeof(*(at)), (keep_count), 0 \
 	}
 
+uint8_t *apus_dp_array_start(const struct apus_dp_array *array);
+/** Copies the items that stay to `to`, and points the array's variable there. */
+void apus_dp_array_move(const struct apus_dp_array *array, uint8_t *to);
+
 /**
  * Allocates the arrays and frees their predecessors. The memory comes from `arena`, or with NULL from
  * the system, and is then charged to `budget` (NULL: to none). The first array is aligned to 128 bytes,

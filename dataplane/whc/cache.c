@@ -14,21 +14,31 @@
 
 /* --- memory ---------------------------------------------------------------------------------- */
 
-static int resize_slots(struct apus_dp_cache *cache, uint32_t count, struct apus_shm_arena *arena,
-			struct apus_budget *budget)
+struct slot_arrays {
+	struct apus_dp_array at[5];
+};
+
+static struct slot_arrays slot_arrays_of(struct apus_dp_cache *cache, uint32_t count)
 {
 	const uint32_t chunks = apus_dp_order_chunks(count), used = cache->slots_used;
 	const uint32_t loans = cache->limits.loaned_slots + 1;
-	const struct apus_dp_array arrays[] = {
+
+	return (struct slot_arrays){{
 		APUS_DP_ARRAY(cache->entries, count, used),
 		APUS_DP_ARRAY(cache->order.slots, chunks, cache->order.used),
 		APUS_DP_ARRAY(cache->order.chunks, chunks + 1, used ? cache->order.used + 1 : 0),
 		APUS_DP_ARRAY(cache->expiries, count, used),
 		APUS_DP_ARRAY(cache->loans, loans, used ? loans : 0),
-	};
+	}};
+}
+
+static int resize_slots(struct apus_dp_cache *cache, uint32_t count, struct apus_shm_arena *arena,
+			struct apus_budget *budget)
+{
+	const struct slot_arrays arrays = slot_arrays_of(cache, count);
 
 	if (count > SLOTS_MAX ||
-	    apus_dp_block_resize(&cache->slot_block, arrays, APUS_ARRAY_LENGTH(arrays), arena,
+	    apus_dp_block_resize(&cache->slot_block, arrays.at, APUS_ARRAY_LENGTH(arrays.at), arena,
 				 budget) != 0)
 		return APUS_ENOMEM;
 	cache->slot_count = count;
@@ -87,8 +97,13 @@ static int init_payloads(struct apus_dp_cache *cache, uint32_t slots, struct apu
 	cache->keep_bytes = KEEP_BYTES;
 	apus_dp_pool_init(&cache->pool, cache->budget);
 	/* A loaned buffer cannot move later. Without a descriptor the readers use the network. */
-	if (l->lent_slots && l->loaned_slots)
-		(void)apus_dp_cache_share(cache);
+	if (l->lent_slots && l->loaned_slots) {
+		struct apus_dp_cache spare;
+
+		if (apus_dp_cache_prepare_sharing(cache, &spare) == 0)
+			(void)apus_dp_cache_share(cache, &spare);
+		apus_dp_cache_fini(&spare);
+	}
 	return 0;
 }
 
@@ -98,6 +113,13 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 {
 	const uint32_t slots =
 		all_slots(limits) - (arena || limits->shares_later ? limits->lent_slots : 0);
+	/* apus_dp_cache_share() copies the slots under the worker lock, so a long history has them all at once. */
+	const bool lacks_lent_slots = slots < all_slots(limits) &&
+				      !(limits->grows & APUS_GROWS_SAMPLES) &&
+				      (arena || limits->max_samples < limits->lent_slots);
+	const uint32_t slot_count = limits->grows & APUS_GROWS_SAMPLES ? 3
+				    : lacks_lent_slots                 ? slots
+								       : all_slots(limits);
 	const bool has_few = limits->grows & APUS_GROWS_INSTANCES;
 	const uint32_t instances = has_few ? 1 : limits->max_instances;
 
@@ -106,11 +128,12 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 					.head = NONE,
 					.tail = NONE,
 					.first_free = NONE,
+					.lacks_lent_slots = lacks_lent_slots,
 					.keys.budget = budget};
 	apus_dp_deadlines_init(&cache->deadlines, &cache->keys);
 	if (!are_valid(limits))
 		return APUS_EINVAL;
-	if (resize_slots(cache, limits->grows & APUS_GROWS_SAMPLES ? 3 : slots, arena, NULL) != 0 ||
+	if (resize_slots(cache, slot_count, arena, NULL) != 0 ||
 	    resize_instances(cache, instances, has_few ? 0 : limits->key_bytes_max, arena, NULL) !=
 		    0)
 		return APUS_ENOMEM;
@@ -158,35 +181,53 @@ bool apus_dp_cache_share_slot(struct apus_dp_cache *cache, uint32_t slot)
 	return true;
 }
 
-int apus_dp_cache_share(struct apus_dp_cache *cache)
+int apus_dp_cache_prepare_sharing(const struct apus_dp_cache *cache,
+				  struct apus_dp_cache *spare_out)
 {
 	const struct apus_dp_cache_limits *l = &cache->limits;
-	struct apus_dp_pool shared;
-	int rc;
 
+	*spare_out = (struct apus_dp_cache){.limits = *l, .budget = cache->budget};
 	if (apus_dp_pool_is_shared(&cache->pool))
 		return 0;
-	if ((l->loaned_slots && cache->slots_used) ||
-	    (!(l->grows & APUS_GROWS_SAMPLES) && cache->slot_count < all_slots(l) &&
-	     resize_slots(cache, all_slots(l), NULL, NULL) != 0))
+	spare_out->private_pool = calloc(1, sizeof(*spare_out->private_pool));
+	if (!spare_out->private_pool ||
+	    (cache->lacks_lent_slots && resize_slots(spare_out, all_slots(l), NULL, NULL) != 0))
 		return APUS_ENOMEM;
-	rc = cache->pool.fixed_bytes
-		     ? apus_dp_pool_init_fixed_shared(&shared, l->payload_bytes_max, all_slots(l),
-						      cache->budget,
-						      cache->pool.segment.huge ? APUS_SHM_HUGE : 0)
-		     : apus_dp_pool_init_shared(&shared, cache->budget,
+	if (!cache->pool.fixed_bytes)
+		return apus_dp_pool_init_shared(&spare_out->pool, cache->budget,
 						l->payload_bytes_max > KEEP_BYTES);
-	if (rc != 0)
-		return rc;
-	if (cache->slots_used == 0) {
-		apus_dp_pool_fini(&cache->pool);
-	} else if ((cache->private_pool = malloc(sizeof(cache->pool)))) {
-		*cache->private_pool = cache->pool;
-	} else {
-		apus_dp_pool_fini(&shared);
+	return apus_dp_pool_init_fixed_shared(&spare_out->pool, l->payload_bytes_max, all_slots(l),
+					      cache->budget,
+					      cache->pool.segment.huge ? APUS_SHM_HUGE : 0);
+}
+
+static void move_slots(struct apus_dp_cache *cache, struct apus_dp_cache *spare)
+{
+	const struct slot_arrays from = slot_arrays_of(cache, 0), to = slot_arrays_of(spare, 0);
+	const struct apus_dp_block old = cache->slot_block;
+
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(from.at); i++)
+		apus_dp_array_move(&from.at[i], apus_dp_array_start(&to.at[i]));
+	cache->slot_block = spare->slot_block;
+	spare->slot_block = old;
+	cache->slot_count = spare->slot_count;
+}
+
+int apus_dp_cache_share(struct apus_dp_cache *cache, struct apus_dp_cache *spare)
+{
+	if (apus_dp_pool_is_shared(&cache->pool))
+		return 0;
+	if (cache->limits.loaned_slots && cache->slots_used)
 		return APUS_ENOMEM;
+	if (cache->slot_count < spare->slot_count)
+		move_slots(cache, spare);
+	*spare->private_pool = cache->pool;
+	cache->pool = spare->pool;
+	apus_dp_pool_init(&spare->pool, NULL);
+	if (cache->slots_used) {
+		cache->private_pool = spare->private_pool;
+		spare->private_pool = NULL;
 	}
-	cache->pool = shared;
 	return 0;
 }
 

@@ -116,7 +116,8 @@ struct apus_dp_cache {
 	struct apus_mono *expiries; /* by slot */
 	uint32_t *loans;            /* buckets by address: slot + 1 */
 	uint32_t repeat_count;
-	uint32_t lent_count; /* references of shared-memory readers */
+	uint32_t lent_count;   /* references of shared-memory readers */
+	bool lacks_lent_slots; /* it began without them; see apus_dp_cache_share() */
 	struct apus_budget *budget;
 	struct apus_dp_block slot_block, instance_block;
 	struct apus_dp_pool pool;
@@ -132,9 +133,13 @@ int apus_dp_cache_init(struct apus_dp_cache *cache, const struct apus_dp_cache_l
 void apus_dp_cache_check(struct apus_dp_cache *cache);
 /** A zeroed cache is allowed. */
 void apus_dp_cache_fini(struct apus_dp_cache *cache);
-/** Changes to a pool that other processes can map, unless the cache has one. No slot may be on loan
- *  then. Payloads stay where they are. Returns 0, or APUS_ENOMEM with nothing changed. */
-int apus_dp_cache_share(struct apus_dp_cache *cache);
+/** Allocates in `spare_out` what apus_dp_cache_share() needs. It takes no worker lock, so writes go on, but only one
+ *  thread may share a cache. Returns 0 or APUS_ENOMEM. In either case, fini the spare afterwards, also without that lock. */
+int apus_dp_cache_prepare_sharing(const struct apus_dp_cache *cache,
+				  struct apus_dp_cache *spare_out);
+/** Changes to a pool that other processes can map, unless the cache has one, and makes no system call. Payloads stay
+ *  where they are. Returns 0, or APUS_ENOMEM with nothing changed if a slot may be on loan. */
+int apus_dp_cache_share(struct apus_dp_cache *cache, struct apus_dp_cache *spare);
 /** Moves a payload into that pool, unless it is there. Returns false without memory. */
 bool apus_dp_cache_share_slot(struct apus_dp_cache *cache, uint32_t slot);
 /** Gives unused payload memory back. No datagram may refer to a free buffer. */

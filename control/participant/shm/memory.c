@@ -269,16 +269,20 @@ bool apus_ctl_shm_share(struct apus_participant *p, struct apus_ctl_shm_route *r
 	const struct apus_shm_log_shape least = least_shape(p, r);
 	struct apus_ctl_shm_log *log = find_log(p, r, least);
 	struct apus_dp_shm_layout layout;
+	struct apus_dp_cache spare;
 	uint64_t start;
-	int rc;
+	/* With mlockall(), a mapping takes milliseconds, for which no write must wait. */
+	int rc = apus_dp_cache_prepare_sharing(&r->owner->dp->cache, &spare);
 
 	apus_dp_worker_take_turn(r->owner->worker);
-	rc = apus_dp_cache_share(&r->owner->dp->cache);
+	if (rc == 0)
+		rc = apus_dp_cache_share(&r->owner->dp->cache, &spare);
 	offer->pool_grows = !pool->fixed_bytes;
 	offer->pool_offset = pool->area.file_offset;
 	offer->pool_bytes = offer->pool_grows ? pool->area.max_bytes : pool->segment.bytes;
 	start = log ? log->dp.records.tail : 0;
 	apus_dp_worker_end_turn(r->owner->worker);
+	apus_dp_cache_fini(&spare);
 	if (rc != 0 || (!offer->pool_grows && apus_shm_seal(&pool->segment) != 0))
 		return false;
 	r->log = log = log ? log : create_log(p, r, least, quota, offer->pool_grows);

@@ -100,7 +100,7 @@ static void agrees_with_an_array(void **state)
 	(void)state;
 	for (int kind = 0; kind < 3; kind++) {
 		struct apus_budget budget = {.limit_bytes = 1 << 24};
-		struct apus_dp_cache c;
+		struct apus_dp_cache c, spare;
 
 		open_cache(&c, kind ? GROWS : 0, &budget);
 		for (apus_seq seq = 1; seq <= STEPS; seq++) {
@@ -115,8 +115,13 @@ static void agrees_with_an_array(void **state)
 				apus_dp_cache_remove_to(&c, seq - 20);
 				memset(sizes, 0, (size_t)(seq - 19) * sizeof(sizes[0]));
 			}
-			if (kind == 2 && seq == 1000)
-				assert_int_equal(apus_dp_cache_share(&c), 0);
+			/* Writes go on between the two steps. */
+			if (kind == 2 && seq == 900)
+				assert_int_equal(apus_dp_cache_prepare_sharing(&c, &spare), 0);
+			if (kind == 2 && seq == 1000) {
+				assert_int_equal(apus_dp_cache_share(&c, &spare), 0);
+				apus_dp_cache_fini(&spare);
+			}
 			if (seq % 7 == 0)
 				assert_true(apus_dp_cache_share_slot(&c, c.head));
 			if (seq % 100 == 0)
