@@ -58,4 +58,18 @@ static APUS_ALWAYS_INLINE void apus_dp_jitter_note(struct apus_dp_jitter *j, str
 	j->ended = ended;
 }
 
+/** A wait that polls the worker begins, which ends the gap before it. */
+static inline void apus_dp_jitter_begin_wait(struct apus_dp_jitter *j, struct apus_mono now)
+{
+	apus_dp_jitter_note(j, now, now);
+	apus_dp_jitter_rest(j);
+}
+
+/** A gap begins where a wait ends, unless a poll has come meanwhile. */
+static inline void apus_dp_jitter_end_wait(struct apus_dp_jitter *j, struct apus_mono now)
+{
+	if (j->ended.ns == INT64_MAX)
+		j->ended = now;
+}
+
 #endif

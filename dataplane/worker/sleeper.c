@@ -73,6 +73,18 @@ static struct apus_mono patience_of(const struct apus_dp_worker *w, struct apus_
 	return apus_dp_poller_patience(&w->poller, apus_thread_id(), now);
 }
 
+/* The gaps are those of the thread that polls the worker. If none does, they lie between all waits. */
+static bool ends_gaps(const struct apus_dp_worker *w)
+{
+	return w->poller.owner ? w->poller.owner == apus_thread_id() : !w->poller.waiter_count;
+}
+
+/* An application that has the worker's descriptor may sleep after any call. */
+static bool begins_gaps(const struct apus_dp_worker *w)
+{
+	return w->event_fd < 0 && ends_gaps(w);
+}
+
 bool apus_dp_worker_spin(struct apus_dp_worker *worker)
 {
 	for (int i = 0; i < SPIN_POLLS && !worker->spawned; i++) {
@@ -81,6 +93,8 @@ bool apus_dp_worker_spin(struct apus_dp_worker *worker)
 		if (apus_mono_before(now, patience_of(worker, now)) ||
 		    apus_biased_lock_is_wanted(&worker->turn.lock))
 			break;
+		if (begins_gaps(worker))
+			apus_dp_jitter_note(&worker->counters.jitter, now, now);
 		if (apus_dp_worker_poll(worker, now) > 0)
 			return true;
 	}
@@ -99,9 +113,9 @@ static void begin_driving(struct apus_dp_sleeper *s, struct pollfd fds[APUS_DP_S
 	struct apus_dp_worker *w = s->worker;
 
 	s->drives = true;
+	if (ends_gaps(w))
+		apus_dp_jitter_begin_wait(&w->counters.jitter, now);
 	apus_dp_worker_note(w, APUS_DP_ON_WAIT, now);
-	if (w->poller.owner == apus_thread_id())
-		apus_dp_jitter_rest(&w->counters.jitter);
 	fds[0].fd = w->bells_fd;
 	if (w->bells_fd >= 0)
 		apus_shm_bells_silence(w->bells_fd);
@@ -121,6 +135,8 @@ static void end_driving(struct apus_dp_worker *w)
 
 	w->net_looked.ns = 0;
 	apus_dp_worker_note(w, APUS_DP_ON_WAIT_END, (struct apus_mono){0});
+	if (begins_gaps(w))
+		apus_dp_jitter_end_wait(&w->counters.jitter, apus_mono_now());
 	if (!w->poller.waiter_count && q->ops->end_fd)
 		q->ops->end_fd(q);
 }
