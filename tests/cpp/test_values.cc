@@ -197,6 +197,41 @@ static void a_fixed_layout_is_used_in_place(const Participant &participant)
 	CHECK(samples.image(0) && samples[0]->x == 2 && samples[0]->z == 3);
 }
 
+template <class T> static bool has_same_bytes(const T &a, const T &b)
+{
+	const auto *first = reinterpret_cast<const unsigned char *>(&a);
+
+	return std::equal(first, first + sizeof(T), reinterpret_cast<const unsigned char *>(&b));
+}
+
+/* The values of a range lie where the thread's earlier range had its own. */
+static void a_built_value_has_zeros_as_padding(const Participant &participant)
+{
+	Pair<Note> notes(participant, "Dirt");
+	Pair<Joints> joints(participant, "Joints");
+	Pair<NamedJoints> named(participant, "NamedJoints");
+	static Joints sent; /* static, so its padding is zero */
+	const auto leave_dirt = [&] {
+		for (int i = 0; i < 8; i++)
+			CHECK(notes.writer.write({std::string(15, '~')}));
+		CHECK(notes.reader.wait(patience));
+		for (const auto &sample : notes.reader.take())
+			CHECK(sample->text.size() == 15);
+	};
+
+	sent.time = 1.5;
+	leave_dirt();
+	CHECK(joints.writer.write(sent) && joints.reader.wait(patience));
+	for (const auto &sample : joints.reader.take())
+		CHECK(has_same_bytes(*sample, sent));
+	leave_dirt();
+	CHECK(named.writer.write({"arm", {}, {{}, {}}}) && named.reader.wait(patience));
+	for (const auto &sample : named.reader.take())
+		CHECK(has_same_bytes(sample->first, sent.motors[0]) &&
+		      (!apus::detail::can_clear_padding ||
+		       has_same_bytes(sample->others.at(1), sent.motors[0])));
+}
+
 static void conditions_and_services_take_values(const Participant &participant)
 {
 	Pair<Note> pair(participant, "Notes");
@@ -251,6 +286,7 @@ int main()
 	strings_of_each_length_follow_each_other(participant);
 	wide_characters_and_mutable_unions_work(participant);
 	a_fixed_layout_is_used_in_place(participant);
+	a_built_value_has_zeros_as_padding(participant);
 	conditions_and_services_take_values(participant);
 	ros_takes_values();
 	return 0;

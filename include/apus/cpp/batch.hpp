@@ -90,6 +90,9 @@ inline int convert_sample(apus_reader *reader, const apus_sample &sample, T &val
 {
 	Scratch scratch;
 	Native<T> *native = scratch.take<Native<T>>(1);
+
+	if (native && !can_clear_padding)
+		std::memset(static_cast<void *>(native), 0, sizeof(*native));
 	const int code = native ? view(reader, type_of<T>(), sample, native, scratch) : APUS_ENOMEM;
 
 	return code < 0 || detail::assign(value_out, *native) ? code : int{APUS_ENOMEM};

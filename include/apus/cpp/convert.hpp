@@ -295,16 +295,31 @@ private:
 	Scratch scratch_;
 };
 
+/* A struct of numbers is copied whole, with the padding that it had in the scratch memory. */
+#if defined(__GNUC__) && __GNUC__ >= 11 && !defined(__clang__)
+inline constexpr bool can_clear_padding = true;
+template <class T> inline void clear_padding(T &value) noexcept
+{
+	if constexpr (std::is_class_v<T> && std::is_trivially_copyable_v<T>)
+		__builtin_clear_padding(std::addressof(value));
+}
+#else
+inline constexpr bool can_clear_padding = false;
+template <class T> inline void clear_padding(T &) noexcept {}
+#endif
+
 /** Assigns C structs to values. A sample without data has null pointers in its other members. */
 class FromNative
 {
 public:
 	template <class T, class N> void operator()(T &value, const N &native) const
 	{
-		if constexpr (std::is_same_v<T, N>)
+		if constexpr (std::is_same_v<T, N>) {
 			value = native;
-		else
+			clear_padding(value);
+		} else {
 			Mapping<T>::each(value, native, *this);
+		}
 	}
 	void operator()(std::string &value, const char *native) const
 	{
@@ -341,17 +356,22 @@ public:
 	template <class T, class N, size_t count>
 	void operator()(std::array<T, count> &value, const std::array<N, count> &native) const
 	{
-		if constexpr (std::is_same_v<T, N>)
+		if constexpr (std::is_same_v<T, N>) {
 			value = native;
-		else
+			clear_padding(value);
+		} else {
 			for (size_t i = 0; i < count; i++)
 				(*this)(value[i], native[i]);
+		}
 	}
 	template <class T, class N>
 	void operator()(std::vector<T> &value, const Elements<N> &native) const
 	{
 		if constexpr (std::is_same_v<T, N>) {
 			value.assign(native.data, native.data + native.length);
+			if constexpr (std::is_class_v<T>)
+				for (T &element : value)
+					clear_padding(element);
 		} else {
 			value.resize(native.length);
 			for (size_t i = 0; i < native.length; i++)

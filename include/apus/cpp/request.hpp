@@ -291,7 +291,7 @@ public:
 	 *  `answer` throws. */
 	template <class Answer> Status serve(Answer &&answer, Duration timeout = forever) const
 	{
-		Request request;
+		auto request = Request(); /* with zeros as padding */
 		apus_request_id id;
 		const Status received = receive(request, id, timeout);
 

@@ -58,7 +58,7 @@ inline Qos ros_qos(apus_ros_profile profile = APUS_ROS_DEFAULT) noexcept
 /** A message with the defaults of its definition. */
 template <class T> T ros_message() noexcept(!detail::is_converted<T>)
 {
-	T message;
+	auto message = T();
 
 	if constexpr (!detail::is_converted<T>) /* a C++ type starts with its defaults */
 		apus_ros_message_init(type_of<T>(), &message);
@@ -124,7 +124,7 @@ public:
 	/** Takes one request and responds with what `answer(request)` returns. */
 	template <class Answer> RosStatus serve(Answer &&answer, Duration timeout = forever) const
 	{
-		Request request;
+		auto request = Request(); /* with zeros as padding */
 		apus_ros_request_id id;
 		const RosStatus taken = take(request, id, timeout);
 

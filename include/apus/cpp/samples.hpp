@@ -160,6 +160,11 @@ private:
 		}
 		if constexpr (alignof(T) > 8)
 			std::align(alignof(T), sizeof(T), room, bytes);
+		/* Equal samples get equal bytes. Without the barrier, construction may discard the zeros. */
+		if constexpr (!std::has_unique_object_representations_v<T>) {
+			std::memset(room, 0, sizeof(T));
+			__asm__ volatile("" : : "r"(room) : "memory");
+		}
 		slot().code = detail::decoded(batch_->reader, decode(room));
 		return static_cast<const T *>(room);
 	}
