@@ -14,6 +14,7 @@
 #include <apus/type.h>
 
 #include "base/error.h"
+#include "base/shared/units.h"
 #include "control/config/internal.h"
 
 #define VALUE_BYTES_MAX     512
@@ -433,23 +434,15 @@ static bool read_max_matches(struct qos_words *w, const char *value)
 	return read_limit(value, &w->qos->max_matches);
 }
 
-/* "8M": K, M and G are powers of 1024. */
 static bool read_max_sample_bytes(struct qos_words *w, const char *value)
 {
-	size_t digits = strspn(value, "0123456789");
-	int unit = choice(value + digits, "B|K|M|G|B|KB|MB|GB|B|KiB|MiB|GiB");
-	int shift = unit < 0 ? 0 : 10 * (unit % 4);
-	char number[16];
-	int64_t count;
+	int64_t bytes;
 
-	if (digits == 0)
+	if (!apus_parse_size(value, &bytes))
 		return read_limit(value, &w->qos->max_sample_bytes);
-	if (digits >= sizeof(number) || (unit < 0 && value[digits]))
+	if (bytes < 1 || bytes > INT32_MAX)
 		return false;
-	snprintf(number, sizeof(number), "%.*s", (int)digits, value);
-	if (!text_to_number(number, 1, INT32_MAX >> shift, &count))
-		return false;
-	w->qos->max_sample_bytes = (uint32_t)(count << shift);
+	w->qos->max_sample_bytes = (uint32_t)bytes;
 	return true;
 }
 

@@ -217,6 +217,10 @@ static void the_remaining_fields_have_words(void **state)
 			 0);
 	assert_true(!c->ignore_sequence_bounds && !c->ignore_string_bounds &&
 		    c->ignore_member_names && c->prevent_type_widening);
+	assert_int_equal(qos_words_parse(&w, "max_sample_bytes=1.5M", false, &error), 0);
+	assert_int_equal(w.qos.max_sample_bytes, 3 << 19);
+	assert_int_equal(qos_words_parse(&w, "max_sample_bytes=1.5", false, &error), APUS_EQOS);
+	assert_int_equal(qos_words_parse(&w, "max_sample_bytes=0K", false, &error), APUS_EQOS);
 	assert_int_equal(qos_words_parse(&w, "max_sample_bytes=2G", false, &error), APUS_EQOS);
 	assert_int_equal(qos_words_parse(&w, "max_sample_bytes=8X", false, &error), APUS_EQOS);
 }
