@@ -212,3 +212,16 @@ def test_no_partition_replaces_those_of_a_profile():
         desk.writer("B", Point, profile="north").set_qos(partition=[])
         desk.writer("C", Point, profile="north", partition="south")
         assert {e.topic: e.qos.partition("partition=")[2] for e in desk.endpoints()} == {"A": "", "B": "", "C": "south"}
+
+
+def test_ls_tells_an_idle_match_from_one_in_use(desk):
+    def route():
+        rows = map(json.loads, subprocess.check_output(["apus", "ls", "--json", "--routes"]).splitlines())
+        return next((row["shm"] for row in rows if row["kind"] == "route"), "")
+
+    with apus.Participant() as other, desk.writer("T", Point) as writer, other.reader("T", Point) as reader:
+        until(lambda: route().startswith("idle"))
+        writer.wait_matched(1, PATIENCE)
+        writer.write(Point(1, 2))
+        take(reader, 1)
+        until(lambda: route().startswith("used"))
