@@ -86,6 +86,13 @@ static void keep_line(const char *line)
 		has_unmapped = true;
 }
 
+/* EAL makes a folder for the files of secondary processes, which Apus does without. A second user may not enter the
+ * first one's folder. If `dpdk.eal` needs the files, a further line says that the folder is missing. */
+static bool is_about_unused_folder(const char *line)
+{
+	return strstr(line, "EAL: Error creating '") || strstr(line, "No DPDK runtime directory");
+}
+
 /* One message may have several lines. */
 static void take_lines(uint32_t dpdk_level, bool is_cause, const char *text, size_t bytes)
 {
@@ -102,6 +109,8 @@ static void take_lines(uint32_t dpdk_level, bool is_cause, const char *text, siz
 			continue;
 		memcpy(line, text + at, shown);
 		line[shown] = '\0';
+		if (is_about_unused_folder(line))
+			continue;
 		if (is_cause)
 			keep_line(line);
 		forward(dpdk_level, line);
