@@ -1,14 +1,45 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The cause of each thread's last failed call; see error.h. */
+/* The cause of each thread's last failed call; see error.h and denial.h. */
 #include "base/error.h"
 
+#include "base/denial.h"
+
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 
 static thread_local struct {
 	int result; /* 0: no cause is recorded */
 	struct apus_message cause;
 	char text[APUS_MESSAGE_TEXT_BYTES];
 } last;
+
+static thread_local struct {
+	const char *call; /* NULL: none */
+	int error;
+} denial;
+
+int apus_note_denial(const char *call, int result)
+{
+	if (result < 0 && (errno == EPERM || errno == EACCES || errno == ENOSYS || errno == EROFS ||
+			   errno == EAFNOSUPPORT)) {
+		denial.call = call;
+		denial.error = errno;
+	}
+	return result;
+}
+
+const char *apus_take_denial(void)
+{
+	static thread_local char text[128];
+
+	if (!denial.call)
+		return "";
+	snprintf(text, sizeof(text), "; the system denies %s: %s", denial.call,
+		 strerror(denial.error));
+	denial.call = NULL;
+	return text;
+}
 
 void apus_error_set(int result, const char *format, ...)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Starts the threads of the library; see thread.h. */
+#include "base/denial.h"
 #include "base/thread.h"
 
 #include "base/atomics.h"
@@ -91,6 +92,15 @@ static int start_on(const cpu_set_t *cores, int priority, void *(*run)(void *), 
 	error = create(thread_out, &attributes, run, argument);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attributes);
+	if (error) {
+		errno = error;
+		apus_note_denial(cores && priority > 0
+					 ? "sched_setaffinity() or sched_setscheduler()"
+				 : cores        ? "sched_setaffinity()"
+				 : priority > 0 ? "sched_setscheduler()"
+						: "pthread_create()",
+				 -1);
+	}
 	return error;
 }
 

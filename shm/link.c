@@ -2,6 +2,7 @@
 /* Connections between processes of one host; see link.h. */
 #include "shm/link.h"
 #include "base/shared/cancel.h"
+#include "base/denial.h"
 #include "base/process_lock.h"
 #include "base/page.h"
 #include "base/shared/refusal.h"
@@ -39,7 +40,7 @@ static int check_directory(const char *path)
 {
 	struct stat st;
 
-	if (mkdir(path, 0700) != 0 && errno != EEXIST)
+	if (apus_note_denial("mkdir()", mkdir(path, 0700)) != 0 && errno != EEXIST)
 		return APUS_EIO;
 	/* Not through a link that somebody else has put there. */
 	if (lstat(path, &st) != 0)
@@ -151,7 +152,9 @@ static int address_of(const char *directory, const char *name, struct sockaddr_u
 
 static int new_socket(void)
 {
-	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int fd =
+		apus_note_denial("socket(AF_UNIX)",
+				 socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
 
 	return fd < 0 ? APUS_EIO : apus_close_on_fork(fd);
 }
@@ -168,7 +171,7 @@ int apus_shm_connect(const char *directory, const char *name)
 	fd = new_socket();
 	if (fd < 0)
 		return fd;
-	if (connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0) {
+	if (apus_note_denial("connect()", connect(fd, (struct sockaddr *)&to, sizeof(to))) == 0) {
 		APUS_SHM_POINT(true);
 		return fd;
 	}
@@ -190,7 +193,9 @@ static int clear_name(const char *directory, const char *name, const struct sock
 		return APUS_EADDRINUSE;
 	if (fd != APUS_ENOENT)
 		return fd;
-	return unlink(at->sun_path) == 0 || errno == ENOENT ? 0 : APUS_EIO;
+	return apus_note_denial("unlink()", unlink(at->sun_path)) == 0 || errno == ENOENT
+		       ? 0
+		       : APUS_EIO;
 }
 
 int apus_shm_clear(const char *directory, const char *name)
@@ -211,7 +216,8 @@ static int listen_once(const struct sockaddr_un *draft, const struct sockaddr_un
 
 	if (fd < 0)
 		return fd;
-	if (bind(fd, (const struct sockaddr *)draft, sizeof(*draft)) != 0) {
+	if (apus_note_denial("bind()", bind(fd, (const struct sockaddr *)draft, sizeof(*draft))) !=
+	    0) {
 		rc = errno == EADDRINUSE ? APUS_EADDRINUSE : APUS_EIO;
 		close(fd);
 		return rc;
@@ -221,13 +227,13 @@ static int listen_once(const struct sockaddr_un *draft, const struct sockaddr_un
 	 * A draft that has been removed fails below. The sticky bit tells cleaners to spare a file. */
 	(void)!fchmodat(AT_FDCWD, draft->sun_path, S_ISVTX | (for_group ? 0666 : 0600),
 			for_group ? AT_SYMLINK_NOFOLLOW : 0);
-	if (listen(fd, BACKLOG) != 0) {
+	if (apus_note_denial("listen()", listen(fd, BACKLOG)) != 0) {
 		(void)unlink(draft->sun_path);
 		close(fd);
 		return APUS_EIO;
 	}
 	APUS_SHM_POINT(true);
-	if (rename(draft->sun_path, at->sun_path) == 0)
+	if (apus_note_denial("rename()", rename(draft->sun_path, at->sun_path)) == 0)
 		return fd;
 	close(fd);
 	return APUS_EAGAIN;

@@ -17,6 +17,7 @@
 
 #include "base/shared/cancel.h"
 #include "base/shared/refusal.h"
+#include "base/denial.h"
 #include "base/error.h"
 #include "base/fresh.h"
 #include "base/log.h"
@@ -351,7 +352,7 @@ static int spawn_workers(struct apus_participant *p, char *why, size_t why_bytes
 
 		if (rc == 0)
 			continue;
-		if (rc == APUS_EPERM)
+		if (rc == APUS_EPERM && p->config.worker_priority > 0)
 			snprintf(why, why_bytes,
 				 "worker.priority: SCHED_FIFO needs CAP_SYS_NICE or ulimit -r");
 		else if (rc == APUS_EINVAL && core >= 0)
@@ -872,17 +873,20 @@ static void close_parts(struct apus_participant *p)
 	apus_log_release();
 }
 
-/* Completes the reason of a failed start with the limit behind its last failed system call. */
+/* Completes the reason of a failed start with the call that was denied, or the limit behind its last failed call. */
 static void explain(int rc, int error, char *why, size_t why_bytes)
 {
 	const size_t length = strlen(why);
-	const char *limit = apus_limit_behind(error);
+	const char *limit = apus_limit_behind(error), *denial = apus_take_denial();
 
 	if (!limit)
 		limit = apus_limit_behind(EAGAIN); /* mlockall() makes calls fail in many ways */
 	if ((rc != APUS_ENOMEM && rc != APUS_EIO) || strstr(why, "raise "))
 		limit = NULL;
-	if (limit)
+	if (*denial && (rc == APUS_EIO || rc == APUS_EPERM || rc == APUS_ENODEV))
+		snprintf(why + length, why_bytes - length, "%s",
+			 denial + (length ? 0 : strlen("; ")));
+	else if (limit)
 		snprintf(why + length, why_bytes - length, "%s%s", length ? "; " : "", limit);
 	else if (length == 0)
 		snprintf(why, why_bytes, "%s",
@@ -897,6 +901,7 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 
 	if (rc != 0)
 		return rc;
+	(void)apus_take_denial();
 	p = allocate();
 	if (!p) {
 		explain(APUS_ENOMEM, ENOMEM, why, why_bytes);
@@ -907,8 +912,8 @@ static int create(const struct apus_config *config, struct apus_participant **pa
 		apus_biased_locks_enable();
 	rc = apus_log_acquire();
 	if (rc != 0) {
-		snprintf(why, why_bytes, "cannot start the log thread: %s",
-			 apus_thread_refusal(rc));
+		snprintf(why, why_bytes, "cannot start the log thread: %s%s",
+			 apus_thread_refusal(rc), apus_take_denial());
 		free(p);
 		return APUS_EIO;
 	}

@@ -4,9 +4,12 @@
  */
 #include "dataplane/io/netif.h"
 
+#include "base/denial.h"
+
 #include <apus/core.h>
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <ifaddrs.h>
 #include <linux/ethtool.h>
 #include <linux/sockios.h>
@@ -28,6 +31,7 @@ struct netif_list {
 	size_t max;
 	uint16_t family;
 	struct apus_dp_netif_unused *unused;
+	bool is_denied; /* a sandbox hides the interfaces' indices */
 };
 
 static const struct in6_addr *ipv6_of(const struct ifaddrs *ifa)
@@ -92,6 +96,10 @@ static bool add(struct netif_list *list, const struct ifaddrs *ifa)
 	struct apus_dp_netif *entry = &list->entry[list->count];
 	unsigned int ifindex = if_nametoindex(ifa->ifa_name);
 
+	if (ifindex == 0 && errno == EPERM) {
+		apus_note_denial("ioctl(SIOCGIFINDEX)", -1);
+		list->is_denied = true;
+	}
 	for (size_t i = 0; i < list->count; i++)
 		if (list->entry[i].ifindex == ifindex && has_this(&list->entry[i], ifa))
 			return true;
@@ -274,13 +282,18 @@ int apus_dp_netif_choose(uint16_t family, const char *spec, char *why, size_t wh
 		snprintf(why, why_bytes, "room for %zu interfaces", max);
 		return APUS_EINVAL;
 	}
-	if (getifaddrs(&all) != 0) {
+	if (apus_note_denial("getifaddrs(), which needs a socket of AF_NETLINK",
+			     getifaddrs(&all)) != 0) {
 		snprintf(why, why_bytes, "the kernel does not list its interfaces");
 		return APUS_EIO;
 	}
 	rc = automatic ? add_auto(all, why, why_bytes, &list)
 		       : add_listed(all, spec, why, why_bytes, &list);
 	freeifaddrs(all);
+	if (list.is_denied) {
+		snprintf(why, why_bytes, "the kernel does not number its interfaces");
+		return APUS_EIO;
+	}
 	if (rc < 0)
 		return rc;
 	memcpy(out, list.entry, list.count * sizeof(list.entry[0]));

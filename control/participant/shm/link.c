@@ -13,6 +13,7 @@
  */
 #include "control/participant/shm/internal.h"
 
+#include "base/denial.h"
 #include "base/fresh.h"
 #include "base/log.h"
 #include "base/shared/refusal.h"
@@ -63,7 +64,10 @@ static int watch(struct apus_ctl_shm *s, int fd)
 {
 	struct epoll_event event = {.events = EPOLLIN, .data.fd = fd};
 
-	return fd < 0 || epoll_ctl(s->epoll, EPOLL_CTL_ADD, fd, &event) == 0 ? 0 : APUS_EIO;
+	return fd < 0 || apus_note_denial("epoll_ctl()",
+					  epoll_ctl(s->epoll, EPOLL_CTL_ADD, fd, &event)) == 0
+		       ? 0
+		       : APUS_EIO;
 }
 
 static void keep_spare(struct apus_ctl_shm *s)
@@ -843,7 +847,7 @@ static int open_shm(struct apus_participant *p, char *why, size_t why_bytes)
 		return s->listener;
 	}
 	s->self = apus_shm_self();
-	s->epoll = epoll_create1(EPOLL_CLOEXEC);
+	s->epoll = apus_note_denial("epoll_create1()", epoll_create1(EPOLL_CLOEXEC));
 	if (s->epoll < 0)
 		return APUS_EIO;
 	keep_spare(s);
@@ -865,7 +869,8 @@ int apus_ctl_domain_shm_open(struct apus_participant *p, char *why, size_t why_b
 		snprintf(cause, sizeof(p->shm_status->refusal), "%s",
 			 rc == APUS_EIO ? apus_refusal(errno) : apus_strerror(rc));
 	apus_ctl_domain_shm_close(p);
-	apus_warn("shared memory is unavailable, so samples use the network: %s", cause);
+	apus_warn("shared memory is unavailable, so samples use the network: %s%s", cause,
+		  apus_take_denial());
 	return 0;
 }
 

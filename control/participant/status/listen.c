@@ -9,6 +9,7 @@
  */
 #include "control/participant/status/status.h"
 
+#include "base/denial.h"
 #include "base/list.h"
 #include "base/shared/cancel.h"
 #include "base/error.h"
@@ -585,7 +586,7 @@ bool apus_ctl_domain_is_calling(struct apus_participant *p)
 
 int apus_ctl_domain_listen_open(struct apus_participant *p)
 {
-	int fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	int fd = apus_note_denial("eventfd()", eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
 
 	apus_dp_target_init(&p->status->dispatch, fd);
 	apus_mutex_init(&p->status->listen_lock, PTHREAD_MUTEX_RECURSIVE);

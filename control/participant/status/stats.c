@@ -10,6 +10,7 @@
  * It is written from a copy of our own with pwrite() and read with pread(); what fails is counted and tried again.
  */
 #include "base/shared/cancel.h"
+#include "base/denial.h"
 #include "base/error.h"
 #include "base/shared/refusal.h"
 #include "control/participant/status/status.h"
@@ -125,7 +126,8 @@ static bool is_leftover(int fd, const struct stat *st)
  * counter file), APUS_EIO (see errno), APUS_EAGAIN (look again). */
 static int claim(const char *path, int flags)
 {
-	int fd = open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | flags, 0600);
+	int fd = apus_note_denial(
+		"open()", open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | flags, 0600));
 	struct flock lock = whole(F_WRLCK);
 	struct stat st;
 	int rc = 0;

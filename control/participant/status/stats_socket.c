@@ -4,6 +4,7 @@
 #include "control/participant/status/status.h"
 
 #include "base/shared/cancel.h"
+#include "base/denial.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "shm/link.h"
@@ -84,9 +85,11 @@ void apus_ctl_stats_socket_open(struct apus_participant *p)
 	rc = start_listening(p, p->status->stats_socket);
 	if (rc == 0)
 		return;
+	const char *denial = apus_take_denial();
+
 	apus_log(*p->config.stats_directory ? APUS_LOG_WARNING : APUS_LOG_INFO,
-		 "`apus top` cannot find this participant: stats.directory \"%s\": %s",
-		 p->status->stats_socket->directory, apus_shm_directory_error(rc));
+		 "`apus top` cannot find this participant: stats.directory \"%s\": %s%s",
+		 p->status->stats_socket->directory, apus_shm_directory_error(rc), denial);
 	apus_ctl_stats_socket_close(p);
 }
 

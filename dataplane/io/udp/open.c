@@ -3,6 +3,7 @@
  * Opening a UDP queue, and the choice between io_uring and plain sockets. Everything that can be
  * refused is refused here, with a sentence that says why.
  */
+#include "base/denial.h"
 #include "dataplane/io/udp/open.h"
 
 #include <stdlib.h>
@@ -83,7 +84,7 @@ static struct apus_dp_udp *create(const struct apus_dp_queue_config *config)
 	for (uint32_t i = 0; i < APUS_DP_UDP_SOCKET_MAX; i++)
 		u->socket[i].fd = -1;
 	apus_dp_udp_headers_init(u);
-	u->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	u->epoll_fd = apus_note_denial("epoll_create1()", epoll_create1(EPOLL_CLOEXEC));
 	return u;
 }
 

@@ -3,6 +3,7 @@
  * The RTPS port formula, and participant indices claimed by binding the pair of ports they stand
  * for.
  */
+#include "base/denial.h"
 #include "dataplane/io/udp/ports.h"
 #include "dataplane/io/udp/udp.h"
 
@@ -36,12 +37,14 @@ int apus_dp_ports_get(uint32_t domain_id, uint32_t participant_idx, struct apus_
 /* Returns a bound socket or a negative errno. No SO_REUSEADDR: being refused is the point. */
 static int bind_port(uint16_t family, uint16_t port, bool loopback_only)
 {
-	int fd = apus_dp_udp_socket_open(family);
+	int fd = apus_note_denial(family == AF_INET ? "socket(AF_INET)" : "socket(AF_INET6)",
+				  apus_dp_udp_socket_open(family));
 	int error;
 
 	if (fd < 0)
 		return -errno;
-	if (apus_dp_udp_bind_unicast(fd, family, loopback_only, port) == 0)
+	if (apus_note_denial("bind()", apus_dp_udp_bind_unicast(fd, family, loopback_only, port)) ==
+	    0)
 		return fd;
 	error = errno;
 	close(fd);

@@ -2,6 +2,7 @@
 /*
  * The sockets of a UDP queue: the unicast socket, and the places of the sockets that groups.c opens.
  */
+#include "base/denial.h"
 #include "base/log.h"
 #include "base/process_lock.h"
 #include "dataplane/io/udp/open.h"
@@ -214,6 +215,7 @@ static int open_unicast(struct apus_dp_udp *u, struct reason why)
 		return 0;
 	}
 	error = errno;
+	apus_note_denial("setsockopt()", -1);
 	say(why, "multicast through %s: %s", config->interfaces[0].name, strerror(error));
 	return apus_dp_udp_result(error);
 }

@@ -10,3 +10,6 @@ test('api-defaults-pages', executable('test_pages', 'test_pages.c', dependencies
   link_args: ['-Wl,--wrap=memfd_create', '-Wl,--wrap=madvise']), env: as_user, suite: 'unit', timeout: 240)
 test('api-defaults-refusals', executable('test_refusals', 'test_refusals.c', dependencies: [apus_internal_dep, cmocka],
   link_args: ['-Wl,--wrap=mremap']), env: as_user, suite: 'unit', timeout: 240)
+test('api-defaults-control-loop', executable('test_control_loop', 'test_control_loop.c',
+  dependencies: [apus_internal_dep, cmocka], link_args: ['-Wl,--wrap=mmap64', '-Wl,--wrap=munmap']),
+  env: as_user, suite: 'unit', timeout: 240)

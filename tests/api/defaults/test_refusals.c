@@ -4,10 +4,13 @@
  * Method: mremap() is wrapped, since a sanitizer does not survive ulimit -v. The other limits are real.
  */
 #include "tests/api/defaults/support.h"
+#include "tests/seccomp.h"
 
 #include <errno.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
 
 #define LARGE_BYTES (3u << 20)
 
@@ -167,6 +170,55 @@ static void a_limit_on_files_leaves_the_network(void **state)
 	apus_participant_destroy(b);
 }
 
+struct sandbox {
+	unsigned call;
+	int family; /* -1: the whole call is denied */
+	const char *setting, *value, *expected;
+	bool is_applied;
+	char why[256];
+};
+
+/* A filter binds only this thread and those that it starts. */
+static void *start_in_sandbox(void *argument)
+{
+	struct sandbox *s = argument;
+	struct apus_participant *p;
+
+	s->is_applied =
+		refuse_system_call_with(s->call, s->family, s->family < 0 ? EPERM : EAFNOSUPPORT);
+	if (try_join(s->setting, s->value, &p, s->why) == 0)
+		apus_participant_destroy(p);
+	return NULL;
+}
+
+/* These are the filters of systemd's RestrictAddressFamilies and SystemCallFilter. */
+static void a_start_names_the_call_that_a_sandbox_denies(void **)
+{
+	struct sandbox rows[] = {
+		{SYS_socket, AF_NETLINK, .expected = "AF_NETLINK: Address family not supported"},
+		{SYS_socket, AF_INET, .expected = "socket(AF_INET): Address family not supported"},
+		{SYS_socket, AF_UNIX, "shm", "on", "socket(AF_UNIX): Address family not supported"},
+		{SYS_socket, AF_UNIX, "transport", "worker", "socket(AF_UNIX): Address family"},
+		{SYS_listen, -1, "shm", "on", "listen(): Operation not permitted"},
+		{SYS_ioctl, -1, .expected = "ioctl(SIOCGIFINDEX): Operation not permitted"},
+		{SYS_setsockopt, -1, .expected = "setsockopt(): Operation not permitted"},
+		{SYS_epoll_create1, -1, .expected = "epoll_create1(): Operation not permitted"},
+		{SYS_eventfd2, -1, .expected = "eventfd(): Operation not permitted"},
+		{SYS_sched_setaffinity, -1, "worker.cores", "0", "sched_setaffinity(): Operation"},
+	};
+
+	for (struct sandbox *s = rows; s < rows + APUS_ARRAY_LENGTH(rows); s++) {
+		pthread_t thread;
+
+		assert_int_equal(pthread_create(&thread, NULL, start_in_sandbox, s), 0);
+		assert_int_equal(pthread_join(thread, NULL), 0);
+		if (!s->is_applied)
+			skip();
+		if (!strstr(s->why, s->expected))
+			fail_msg("%s is missing in: %s", s->expected, s->why);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -174,6 +226,7 @@ int main(void)
 		cmocka_unit_test_setup(a_best_effort_reader_loses_only_the_unmapped_sample,
 				       begin_logging),
 		cmocka_unit_test_setup(a_start_names_the_limit_on_descriptors, begin_logging),
+		cmocka_unit_test_setup(a_start_names_the_call_that_a_sandbox_denies, begin_logging),
 		cmocka_unit_test_setup(a_limit_on_files_leaves_the_network, begin_logging),
 	};
 
