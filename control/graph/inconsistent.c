@@ -8,6 +8,7 @@
 
 #include "base/fresh.h"
 #include "base/shared/fast_dds_layout.h"
+#include "base/shared/ros_hash.h"
 #include "control/types/builtin.h"
 #include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"
@@ -50,29 +51,37 @@ const char *apus_ctl_graph_key_mismatch(const struct apus_ctl_graph *g, const st
 	return is_readers ? ONLY_KEY("reader") OR_LENIENT : ONLY_KEY("writer") OR_LENIENT;
 }
 
-/* The digits of the hash that a ROS 2 endpoint has in its USER_DATA since Iron, or NULL. */
-static const char *ros_type_hash(const struct apus_ctl_endpoint *e)
+/* A ROS 2 endpoint has its hash in its USER_DATA since Iron. Returns false if the endpoint announces none. */
+static bool ros_hash_of(const struct apus_wire_endpoint_record *record,
+			char hash_out[APUS_ROS_HASH_BYTES])
 {
 	static const char key[] = "typehash=RIHS01_";
-	const struct apus_bytes data = apus_wire_endpoint_record_data(e->record).user_data;
+	const struct apus_bytes data = apus_wire_endpoint_record_data(record).user_data;
 	const char *found =
 		data.bytes > ROS_HASH_DIGITS
 			? memmem(data.data, data.bytes - ROS_HASH_DIGITS, key, strlen(key))
 			: NULL;
 
 	/* "sertypehash" is that of a whole service. */
-	return found && (found == data.data || found[-1] == ';') ? found + strlen(key) : NULL;
+	if (found && (found == data.data || found[-1] == ';'))
+		*(char *)mempcpy(hash_out, found + strlen("typehash="), APUS_ROS_HASH_BYTES - 1) =
+			'\0';
+	else if (apus_wire_has_ros_hash(&record->ros_hash))
+		apus_rihs_text(record->ros_hash.bytes, hash_out);
+	else
+		return false;
+	return true;
 }
 
 static const char *ros_conflict(const struct apus_ctl_endpoint *writer,
 				const struct apus_ctl_endpoint *reader)
 {
-	const char *offered = ros_type_hash(writer);
-	const char *wanted = offered ? ros_type_hash(reader) : NULL;
+	char offered[APUS_ROS_HASH_BYTES], wanted[APUS_ROS_HASH_BYTES];
 	const bool is_apus =
 		reader->is_local || reader->participant->record.vendor == APUS_WIRE_VENDOR;
 
-	if (!wanted || memcmp(offered, wanted, ROS_HASH_DIGITS) == 0)
+	if (!ros_hash_of(writer->record, offered) || !ros_hash_of(reader->record, wanted) ||
+	    memcmp(offered, wanted, sizeof(wanted)) == 0)
 		return NULL;
 	if (!is_apus)
 		return "the ROS type hashes differ; use the same interface files on both sides, or "

@@ -166,7 +166,7 @@ static int print_rows(json_t *rows, bool as_json)
 
 static int listen_to(struct graph *graph, struct session *session, int64_t deadline)
 {
-	/* Jazzy warns of an endpoint without USER_DATA. This reader has two types, so no hash. */
+	/* Jazzy warns of an endpoint without USER_DATA. This reader has two types, so it accepts any hash. */
 	const struct apus_endpoint_data data = {.user_data = {"tool=apus;", 10}};
 	struct apus_qos qos;
 	struct apus_reader_options options = {.size = sizeof(options),
@@ -180,6 +180,7 @@ static int listen_to(struct graph *graph, struct session *session, int64_t deadl
 
 	apus_ros_qos(APUS_ROS_LATCHED, false, &qos);
 	qos.history = APUS_KEEP_ALL;
+	qos.consistency.ignore_member_names = true;
 	rc = apus_reader_new(session->participant, &options, &reader);
 	if (rc != 0)
 		return complain_failed("cannot read the graph: %s", apus_last_error(rc));

@@ -191,6 +191,16 @@ struct apus_wire_filter {
 	struct apus_wire_text added;
 };
 
+/** The RIHS01 digest of a type from a .msg file, which has no TypeObject. All 0: none. */
+struct apus_wire_ros_hash {
+	uint8_t bytes[32];
+};
+
+static inline bool apus_wire_has_ros_hash(const struct apus_wire_ros_hash *hash)
+{
+	return __builtin_memcmp(hash, &(struct apus_wire_ros_hash){0}, sizeof(*hash)) != 0;
+}
+
 /** DiscoveredReaderData or DiscoveredWriterData (RTPS 2.5 §8.5.4.4). */
 struct apus_wire_endpoint_record {
 	struct apus_guid guid;
@@ -200,6 +210,7 @@ struct apus_wire_endpoint_record {
 	struct apus_eid group;   /**< PID_GROUP_ENTITY_ID or of PID_GROUP_GUID; 0 if absent */
 	struct apus_wire_type_information types; /**< PID_TYPE_INFORMATION; all 0 if absent */
 	uint8_t builtin_type;                    /**< APUS_PID_BUILTIN_TYPE, 0 if absent */
+	struct apus_wire_ros_hash ros_hash;      /**< APUS_PID_ROS_HASH */
 	uint32_t max_sample_bytes;               /**< PID_TYPE_MAX_SIZE_SERIALIZED, 0 if absent */
 	struct apus_guid stream;                 /**< APUS_PID_STREAM, all 0 if absent */
 	struct apus_qos qos;                     /**< without partitions, see the head */
@@ -240,6 +251,7 @@ struct apus_wire_endpoint_source {
 	uint16_t traits;
 	struct apus_guid stream;
 	uint8_t builtin_type;
+	struct apus_wire_ros_hash ros_hash;
 	struct apus_endpoint_data data;
 	/* Content filter; filter_name NULL = none. */
 	const char *filter_name;

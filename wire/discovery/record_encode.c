@@ -229,6 +229,7 @@ int apus_wire_endpoint_record_make(const struct apus_wire_endpoint_source *sourc
 	record_out->traits = source->traits;
 	record_out->stream = source->stream;
 	record_out->builtin_type = source->builtin_type;
+	record_out->ros_hash = source->ros_hash;
 	resolve_representations(&record_out->qos, source->is_writer);
 	record_out->type = store(record_out, source->type);
 	record_out->partition_count = (uint16_t)source->qos->partition_count;
@@ -614,6 +615,9 @@ int apus_wire_endpoint_encode(const struct apus_wire_endpoint_record *record, ui
 	put_type_information(&w, record);
 	if (record->builtin_type)
 		put_u32_param(&w, APUS_PID_BUILTIN_TYPE, record->builtin_type);
+	if (apus_wire_has_ros_hash(&record->ros_hash))
+		put_bytes_param(&w, APUS_PID_ROS_HASH, record->ros_hash.bytes,
+				sizeof(record->ros_hash));
 	if (!record->is_writer && record->max_sample_bytes && record->traits)
 		put_u32_param(&w, APUS_PID_TYPE_MAX_SIZE_SERIALIZED, record->max_sample_bytes);
 	if (record->stream.bytes[15])

@@ -378,6 +378,14 @@ static enum apus_wire_verdict endpoint_param(void *context, uint16_t id,
 		apus_wire_record_guid(&copy, &record->stream);
 		return APUS_WIRE_ACCEPT;
 	}
+	case APUS_PID_ROS_HASH: {
+		struct apus_wire_value copy = *value; /* as below */
+		const uint8_t *bytes = apus_wire_value_bytes(&copy, sizeof(record->ros_hash));
+
+		if (bytes)
+			memcpy(&record->ros_hash, bytes, sizeof(record->ros_hash));
+		return APUS_WIRE_ACCEPT;
+	}
 	case APUS_PID_CYCLONE_AUTODISPOSE: {
 		/* The flag means something only with APUS_QUIRK_IMPLIES_DISPOSE. */
 		struct apus_wire_value copy = *value;

@@ -86,6 +86,7 @@ enum apus_wire_pid {
 	APUS_PID_FEATURES = 0x8e05,     /* ours, of participants: enum apus_wire_feature */
 	APUS_PID_PROCESS = 0x8e06,      /* ours, of participants: process id and program name */
 	APUS_PID_DEAD = 0x8e08,         /* ours, of participants: struct apus_wire_dead */
+	APUS_PID_ROS_HASH = 0x8e10,     /* ours, of endpoints: struct apus_wire_ros_hash */
 	APUS_PID_STREAM = 0x8e11,       /* ours, of writers: the GUID of <apus/stream.h> */
 	APUS_PID_FILTER_PART = 0x8e20,  /* ours, of readers: see struct apus_wire_filter */
 };

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/fresh.h"
 #include "base/log.h"
+#include "base/shared/ros_hash.h"
 #include "base/shared/stand_in.h"
 #include "control/types/assign.h"
 #include "control/participant/builtin/builtin.h"
@@ -476,6 +477,15 @@ static bool has_kind(const struct apus_type *type, enum apus_kind kind)
 	return type->kind == kind || (type->element && has_kind(type->element, kind));
 }
 
+/* A ROS node has the hash in its USER_DATA, but a program that is no node may use a .msg file too. */
+static void set_ros_hash(const struct apus_type *type, struct apus_wire_endpoint_record *record)
+{
+	struct apus_rihs_types used = {.count = 0};
+
+	if (!type->type_information_bytes && type->name && strstr(type->name, "::dds_::"))
+		(void)apus_rihs_digest(type, &used, record->ros_hash.bytes);
+}
+
 void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_type *type,
 				struct apus_wire_endpoint_record *record)
 {
@@ -496,6 +506,8 @@ void apus_ctl_domain_set_traits(struct apus_participant *p, const struct apus_ty
 	if (p->config.announce_types == APUS_CTL_ANNOUNCE_NEVER || apus_type_has_stand_in(type)) {
 		record->types = (struct apus_wire_type_information){0};
 		record->information_bytes = 0;
+	} else {
+		set_ros_hash(type, record);
 	}
 }
 

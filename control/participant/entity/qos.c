@@ -133,6 +133,7 @@ static int make_record(struct apus_participant *p, const struct apus_ctl_endpoin
 		.traits = old->traits,
 		.stream = old->stream,
 		.builtin_type = old->builtin_type,
+		.ros_hash = old->ros_hash,
 		.data = data ? *data : apus_wire_endpoint_record_data(old),
 	};
 	int rc;

@@ -137,6 +137,7 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 		.type_information_bytes = old->information_bytes,
 		.traits = old->traits,
 		.builtin_type = old->builtin_type,
+		.ros_hash = old->ros_hash,
 		.data = apus_wire_endpoint_record_data(old),
 	};
 	int rc;

@@ -13,3 +13,5 @@ test('api-defaults-refusals', executable('test_refusals', 'test_refusals.c', dep
 test('api-defaults-control-loop', executable('test_control_loop', 'test_control_loop.c',
   dependencies: [apus_internal_dep, cmocka], link_args: ['-Wl,--wrap=mmap64', '-Wl,--wrap=munmap']),
   env: as_user, suite: 'unit', timeout: 240)
+test('api-defaults-msg-versions', executable('test_msg_versions', 'test_msg_versions.c',
+  dependencies: [apus_internal_dep, cmocka]), env: as_user, suite: 'unit', timeout: 240)
