@@ -9,6 +9,7 @@
 #include "base/fresh.h"
 #include "base/shared/fast_dds_layout.h"
 #include "base/shared/ros_hash.h"
+#include "control/graph/visit.h"
 #include "control/types/builtin.h"
 #include "wire/cdr/transcode.h"
 #include "wire/discovery/form.h"
@@ -51,9 +52,9 @@ const char *apus_ctl_graph_key_mismatch(const struct apus_ctl_graph *g, const st
 	return is_readers ? ONLY_KEY("reader") OR_LENIENT : ONLY_KEY("writer") OR_LENIENT;
 }
 
-/* A ROS 2 endpoint has its hash in its USER_DATA since Iron. Returns false if the endpoint announces none. */
-static bool ros_hash_of(const struct apus_wire_endpoint_record *record,
-			char hash_out[APUS_ROS_HASH_BYTES])
+/* A ROS 2 endpoint has its hash in its USER_DATA since Iron. */
+bool apus_ctl_ros_hash(const struct apus_wire_endpoint_record *record,
+			char *hash_out)
 {
 	static const char key[] = "typehash=RIHS01_";
 	const struct apus_bytes data = apus_wire_endpoint_record_data(record).user_data;
@@ -80,7 +81,7 @@ static const char *ros_conflict(const struct apus_ctl_endpoint *writer,
 	const bool is_apus =
 		reader->is_local || reader->participant->record.vendor == APUS_WIRE_VENDOR;
 
-	if (!ros_hash_of(writer->record, offered) || !ros_hash_of(reader->record, wanted) ||
+	if (!apus_ctl_ros_hash(writer->record, offered) || !apus_ctl_ros_hash(reader->record, wanted) ||
 	    memcmp(offered, wanted, sizeof(wanted)) == 0)
 		return NULL;
 	if (!is_apus)

@@ -6,6 +6,7 @@
 
 #include "wire/discovery/form.h"
 
+#include <apus/ros_types.h>
 #include <apus/store.h>
 #include <apus/stream.h>
 #include <string.h>
@@ -112,6 +113,13 @@ bool apus_endpoint_info_feeds_another(const struct apus_endpoint_info *info,
 	return ((const struct shown_endpoint *)info)->record->traits & APUS_TRAIT_FEED &&
 	       reader.bytes == sizeof(*participant) &&
 	       memcmp(reader.data, participant, sizeof(struct apus_prefix)) != 0;
+}
+
+bool apus_endpoint_info_ros_hash(const struct apus_endpoint_info *info,
+				 char hash_out[APUS_ROS_HASH_BYTES])
+{
+	return info && hash_out &&
+	       apus_ctl_ros_hash(((const struct shown_endpoint *)info)->record, hash_out);
 }
 
 struct apus_guid apus_endpoint_info_origin(const struct apus_endpoint_info *info)

@@ -26,6 +26,9 @@ bool apus_ctl_show_endpoint(const struct apus_ctl_graph *graph,
 			    const struct apus_ctl_endpoint *endpoint,
 			    bool (*visit)(const struct apus_endpoint_info *, void *), void *user);
 
+/** Writes the RIHS01 hash that a record announces, in APUS_ROS_HASH_BYTES. Returns false, with nothing written, if it has none. */
+bool apus_ctl_ros_hash(const struct apus_wire_endpoint_record *record, char *hash_out);
+
 /** Name of a vendor id: "Cyclone DDS", "Fast DDS", "Apus" …; NULL for unknown ones. Static storage. */
 const char *apus_ctl_vendor_name(uint16_t vendor);
 

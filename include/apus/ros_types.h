@@ -99,6 +99,11 @@ APUS_API void apus_ros_message_init(const struct apus_type *type, void *message_
  */
 APUS_API int apus_ros_type_hash(const struct apus_type *type, char hash_out[APUS_ROS_HASH_BYTES]);
 
+struct apus_endpoint_info;
+/** Copies the RIHS01 hash that an endpoint announces. Returns false if it has none. Call it as apus_endpoint_info_data(). */
+APUS_API bool apus_endpoint_info_ros_hash(const struct apus_endpoint_info *info,
+					  char hash_out[APUS_ROS_HASH_BYTES]);
+
 /** "std_msgs/msg/String" for "std_msgs::msg::dds_::String_". Returns name_out. Any thread. */
 APUS_API const char *apus_ros_type_name(const char *dds_type, char name_out[APUS_ROS_NAME_BYTES]);
 /** The reverse; "std_msgs/String" is accepted too. Returns name_out. Any thread. */

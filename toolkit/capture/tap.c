@@ -258,6 +258,7 @@ static struct source *make_source(const struct apus_graph_event *event)
 	const struct apus_bytes policies[POLICY_DATA_COUNT] = {data.user_data, data.topic_data,
 							       data.group_data};
 	struct source *s = calloc(1, sizeof(*s));
+	char ros_hash[APUS_ROS_HASH_BYTES];
 
 	if (!s ||
 	    !publication_init(&s->publication, e->topic, e->type_name, event->keyed, e->qos)) {
@@ -275,7 +276,8 @@ static struct source *make_source(const struct apus_graph_event *event)
 	/* Fast DDS lays the types of ROS out as everyone does. */
 	s->has_dialect = s->is_of_fast_dds && !ros_owns_topic(e->topic);
 	s->sequencer = (struct sequencer){deliver, s};
-	ros_find_hash(data.user_data.data, s->ros_hash);
+	if (apus_endpoint_info_ros_hash(e, ros_hash))
+		ros_find_hash(ros_hash, s->ros_hash);
 	for (size_t i = 0; i < POLICY_DATA_COUNT; i++)
 		s->data.texts[i] =
 			policies[i].bytes ? base64_of(policies[i].data, policies[i].bytes) : NULL;

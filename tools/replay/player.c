@@ -101,7 +101,7 @@ static int create_writer(struct player *p, struct apus_writer_options o)
 	char ros_data[ROS_USER_DATA_BYTES];
 	const int rc = join_publisher(p, &o.publisher);
 
-	if (p->track->is_ros)
+	if (p->track->is_ros || (*p->track->ros_hash && !p->track->is_unconverted))
 		policies[0] = ros_user_data(p->track->ros_hash, ros_data);
 	for (size_t i = 0; i < POLICY_DATA_COUNT; i++) {
 		const char *text = p->track->data.texts[i];
