@@ -233,7 +233,7 @@ def black_hole(reader):
 
 @case("links/two-sites-through-wireguard")
 def two_sites():
-    """The network of docs/guides/two-sites.md. The gateways send no ICMP, and pass no IP fragments."""
+    """The two sites of docs/operate/discovery.md. The gateways send no ICMP, and pass no IP fragments."""
     if not (shutil.which("wireguard-go") and shutil.which("wg") and os.path.exists("/dev/net/tun")):
         raise Skip("needs wireguard-go, wireguard-tools and /dev/net/tun")
     with Network() as net:
