@@ -245,7 +245,8 @@ static void publish(struct fan *fan, fan_expression_fn *expression)
 		to.ip[15] = (uint8_t)address;
 		fan->snapshot->match[i] = (struct apus_dp_reader_match){
 			.guid = guid_of(i),
-			.peer = {.features =
+			.peer = {.vendor = APUS_WIRE_VENDOR,
+				 .features =
 					 fan->is_apus || fan->local ? APUS_WIRE_FEATURES_BASIC : 0},
 			.match_id = i + 1,
 			.reliable = is_reliable(fan, i),
