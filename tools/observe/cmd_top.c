@@ -245,7 +245,8 @@ const struct command cmd_top = {
 	"Show rates, backlogs and losses of running participants, live.",
 	"Without FILE, it finds the participants that this user runs on this host. FILE is what a\n"
 	"participant's or an I/O daemon's setting stats.file names. If the participants set\n"
-	"stats.directory, give the same value in APUS_STATS_DIRECTORY.\n\n"
+	"stats.directory, give the same value in APUS_STATS_DIRECTORY.\n"
+	"It shows only Apus participants. For other vendors' topics, use apus sub --rate.\n\n"
 	"Columns; lost, reject and missed are totals since the endpoint was created:\n"
 	"  of         matches; for an I/O daemon, queues\n"
 	"  samples/s  the rate since the last update, or - if unknown; for an I/O daemon, datagrams\n"
