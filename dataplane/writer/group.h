@@ -24,7 +24,7 @@ struct apus_dp_publisher {
 	uint32_t suspended; /* suspend calls not resumed yet */
 	struct apus_dp_writer *writers,
 		**writers_end; /* oldest first; the end is valid if there is one */
-	/* See order.h. */
+	/* See progress.h. */
 	struct {
 		struct apus_dp_writer *first; /* of the writers that have had an ordered reader */
 		uint32_t count;               /* of that list */
