@@ -44,7 +44,6 @@
 #include <apus/raw.h>
 
 /* Internal: these serve Apus's own store, commands and bindings. */
-#include <apus/host.h>
 #include <apus/progress.h>
 #include <apus/relay.h>
 #include <apus/ros_context.h>

@@ -51,10 +51,21 @@ struct apus_stats_row {
  */
 APUS_API int apus_stats_find(const char *directory,
 			     bool (*visit)(const char *path, uint32_t pid, void *), void *user);
+/**
+ * Visits the sockets in a shm.directory (NULL: the user's), each of which is named after its participant's GUID prefix.
+ * With `removes_dead` it removes those at which nobody listens. `visit` may be NULL. `path_out` receives the directory.
+ * Returns their number, or APUS_EPERM, APUS_ELIMIT or APUS_EIO for the directory.
+ */
+APUS_API int apus_stats_sweep_shm(const char *directory, bool removes_dead,
+				  void (*visit)(void *user, const char *name, bool is_alive),
+				  void *user, char *path_out, size_t path_bytes);
 /** Opens a file, or asks a participant's socket for its present counters. Returns 0, APUS_ENOENT,
  *  APUS_ENOMEM, APUS_EENCODING (not such a file, or of another version), APUS_ETIMEDOUT (the
  *  participant has not answered in 2 s). */
 APUS_API int apus_stats_open(const char *path, struct apus_stats **stats_out);
+/** The same, but it waits for an answer for up to `timeout_ns`. Returns APUS_EINVAL unless that is above 0, and at most 60 s. */
+APUS_API int apus_stats_open_within(const char *path, int64_t timeout_ns,
+				    struct apus_stats **stats_out);
 /** Closes it, with all that its rows point to; NULL is allowed. */
 APUS_API void apus_stats_close(struct apus_stats *stats);
 /** True if its keeper has ended without removing it: these are its last counters. A participant that is given the

@@ -7,7 +7,6 @@
 #include "control/participant/shm/internal.h"
 #include "tests/api/support/tick_type.h"
 
-#include <apus/host.h>
 #include <poll.h>
 
 #define READERS 3
@@ -283,19 +282,19 @@ static void test_broken_cursor_is_noticed(void **state)
 	assert_int_equal(route_writer_stat(writer, "writer.shm_broken"), 1);
 }
 
-static bool note_waiting(const struct apus_host_row *row, void *user)
-{
-	if (row->kind == APUS_HOST_LENT && apus_guid_equal(&row->writer, &writer->endpoint->guid))
-		*(uint32_t *)user += row->waiting;
-	return true;
-}
-
 static void expect_waiting(uint32_t count)
 {
-	uint32_t waiting = 0;
+	for (int k = 0; k < READERS; k++) {
+		struct apus_ctl_shm_use use;
 
-	assert_true(apus_host_visit(pair.w->shm->directory, 20 * SEC, note_waiting, &waiting) > 0);
-	assert_int_equal(waiting, count * READERS);
+		pthread_mutex_lock(&pair.w->lock);
+		apus_dp_worker_take_turn(writer->worker);
+		apus_ctl_shm_use_of_match(pair.w, &writer->endpoint->guid,
+					  &readers[k]->endpoint->guid, true, &use);
+		apus_dp_worker_end_turn(writer->worker);
+		pthread_mutex_unlock(&pair.w->lock);
+		assert_int_equal(use.waiting, count);
+	}
 }
 
 static void test_waiting_is_told(void **state)

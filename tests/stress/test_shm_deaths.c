@@ -17,6 +17,8 @@
 #include "control/participant/core/participant.h"
 #include "tests/api/support/block_type.h"
 
+#include <apus/stats.h>
+
 #include <dirent.h>
 #include <sched.h>
 #include <signal.h>
@@ -104,7 +106,7 @@ void apus_shm_point(const char *file, int line, bool after)
 
 /* --- a process ----------------------------------------------------------------------------------- */
 
-static char directory[64];
+static char directory[64], stats_directory[64];
 static bool in_ring; /* this session's payloads */
 static bool grows;   /* its writers' pools follow use */
 
@@ -166,9 +168,20 @@ static int64_t now_ns(void)
 
 static struct apus_participant *open_participant(void)
 {
-	const char *const settings[] = {"shm",         "on", "shm.directory", directory,
-					"shm.readers", "6",  "shm.slots",     "48",
-					"shm.matches", "16", "worker.idle",   "block",
+	const char *const settings[] = {"shm",
+					"on",
+					"shm.directory",
+					directory,
+					"shm.readers",
+					"6",
+					"shm.slots",
+					"48",
+					"shm.matches",
+					"16",
+					"worker.idle",
+					"block",
+					"stats.directory",
+					stats_directory,
 					NULL};
 	struct apus_config *c = apus_config_create();
 	struct apus_participant *p;
@@ -412,32 +425,60 @@ static void begin_session(void)
 
 /* What the living say of what they share. */
 struct account {
-	uint32_t strangers; /* matches with somebody who is not alive */
-	uint32_t pools, pool_slots, lent_slots;
+	uint32_t strangers; /* ends of matches beyond those between the living */
+	uint32_t answers, pools, pool_slots, lent_slots;
 	uint32_t network; /* matches that fell back, for */
 	int reason;
 };
 
-static bool count_row(const struct apus_host_row *row, void *user)
+static bool count_row(const struct apus_stats_row *row, void *user)
 {
 	struct account *a = user;
-	bool known = false;
 
-	for (uint32_t i = 0; i < 2 * LIVING; i++)
-		known |= pids[i] && (uint32_t)pids[i] == row->pid;
-	if (row->kind == APUS_HOST_LENT || row->kind == APUS_HOST_BORROWED)
-		a->strangers += !known;
-	if (row->kind == APUS_HOST_LENT)
-		a->lent_slots += row->slots_used;
-	if (row->kind == APUS_HOST_NETWORK) {
-		a->network++;
-		a->reason = row->reason;
-	}
-	if (row->kind == APUS_HOST_POOL) {
-		a->pools++;
-		a->pool_slots += row->slots_used;
+	for (uint32_t i = 0; i < row->stat_count; i++) {
+		const char *name = row->stats[i].name;
+		const uint32_t value = (uint32_t)row->stats[i].value;
+
+		if (strcmp(name, "shm.match_ends") == 0) {
+			a->answers++;
+			a->strangers += value;
+		} else if (strcmp(name, "match.shm_slots_used") == 0) {
+			a->lent_slots += value;
+		} else if (strcmp(name, "match.shm_fallback") == 0) {
+			a->network++;
+			a->reason = (int)value;
+		} else if (strcmp(name, "writer.shm_slots_used") == 0) {
+			a->pools++;
+			a->pool_slots += value;
+		}
 	}
 	return true;
+}
+
+static bool count_participant(const char *path, uint32_t, void *account)
+{
+	struct apus_stats *stats;
+
+	if (apus_stats_open_within(path, 5 * SEC, &stats) == 0) {
+		(void)apus_stats_visit(stats, count_row, account);
+		apus_stats_close(stats);
+	}
+	return true;
+}
+
+/* True if all the living have answered, and hold nothing of others. */
+static bool take_account(struct account *a)
+{
+	(void)apus_stats_find(stats_directory, count_participant, a);
+	a->strangers -= 2 * writer_count * reader_count;
+	return a->answers == writer_count + reader_count && a->strangers == 0;
+}
+
+static int sweep(const char *path)
+{
+	char found[108];
+
+	return apus_stats_sweep_shm(path, true, NULL, NULL, found, sizeof(found));
 }
 
 static uint32_t names(void)
@@ -461,20 +502,12 @@ static void await_clean(bool ask, const char *what)
 	for (int64_t end = now_ns() + PATIENCE;; stress_sleep(MSEC / 2)) {
 		check_board();
 		a = (struct account){0};
-		if (names() <= writer_count + reader_count + 1 &&
-		    (!ask ||
-		     (apus_host_visit(directory, 5 * SEC, count_row, &a) >= 0 && a.strangers == 0)))
+		if (names() <= writer_count + reader_count + 1 && (!ask || take_account(&a)))
 			return;
 		if (now_ns() > end)
 			fail_msg("%s: %u names, %u matches of the dead", what, names(),
 				 a.strangers);
 	}
-}
-
-static void ignore(const char *name, void *user)
-{
-	(void)name;
-	(void)user;
 }
 
 /* All have everything, and every slot is in a history or free. */
@@ -499,8 +532,8 @@ static void end_session(void)
 		kept = 0;
 		for (uint32_t i = 0; i < writer_count; i++)
 			kept += atomic_load(&board->kept[i]);
-		if (apus_host_visit(directory, 5 * SEC, count_row, &a) >= 0 && a.strangers == 0 &&
-		    a.pools == writer_count && a.lent_slots == 0 && a.pool_slots == kept)
+		if (take_account(&a) && a.pools == writer_count && a.lent_slots == 0 &&
+		    a.pool_slots == kept)
 			break;
 		if (now_ns() > end)
 			fail_msg("%u pools, %u slots used, %u of histories, %u lent, %u dead, %u "
@@ -514,7 +547,7 @@ static void end_session(void)
 		kill(pids[i], SIGKILL);
 		assert_int_equal(waitpid(pids[i], NULL, 0), pids[i]);
 	}
-	assert_true(apus_host_clean(directory, false, ignore, NULL) >= 0);
+	assert_true(sweep(directory) >= 0);
 	assert_int_equal(names(), 0);
 }
 
@@ -613,6 +646,8 @@ static int setup(void **state)
 	board = mmap(NULL, sizeof(*board), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1,
 		     0);
 	snprintf(directory, sizeof(directory), "/tmp/apus-test-deaths-%d", (int)getpid());
+	snprintf(stats_directory, sizeof(stats_directory), "/tmp/apus-test-deaths-stats-%d",
+		 (int)getpid());
 	return board == MAP_FAILED;
 }
 
@@ -622,7 +657,9 @@ static int teardown(void **state)
 	for (uint32_t i = 0; i < 2 * LIVING; i++)
 		if (pids[i])
 			kill(pids[i], SIGKILL);
-	(void)apus_host_clean(directory, false, ignore, NULL);
+	(void)sweep(stats_directory);
+	(void)rmdir(stats_directory);
+	(void)sweep(directory);
 	return rmdir(directory);
 }
 

@@ -508,6 +508,7 @@ def counters(directory):
         time.sleep(0.1)
     kinds = [row["kind"] for row in rows]
     expect(code == 0 and kinds == ["participant", "reader", "matched_writer"], f"rows: {kinds} {err}")
+    expect(rows and rows[-1]["counters"].pop("match.shm_bytes", 0) > 0, f"shared memory: {rows[-1:]}")
     expect(rows and rows[-1]["counters"] == {"match.alive": 1, "match.losses": 0}, f"match: {rows[-1:]}")
     expect(len(rows) > 1 and rows[1]["topic"] == "Square" and rows[1]["matched"] == 1, f"{rows[1:2]}")
     code, out, _ = run("stats", path, "--prometheus")

@@ -3,22 +3,18 @@
 """Goal: `apus shm ls` and `apus shm gc` tell what is there, remove what is dead, and are held up by nobody.
 
 Method: a publisher and a subscriber in a network namespace of their own share memory; then one is stopped, killed, and
-sockets that say nothing, nonsense, or lie about memory stand in the directory beside them.
+sockets of other programs and files stand in the directory beside them.
 
 Usage: test_shm.py APUS. Exit codes: 0 all hold, 1 some do not, 77 no right to make a namespace.
 """
 
-import array
-import fcntl
 import json
 import os
 import signal
 import socket
-import struct
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 
 APUS = sys.argv[1]
@@ -120,6 +116,7 @@ def check_sharing(directory):
     os.waitid(os.P_PID, sub.pid, os.WSTOPPED)
     said = rows(directory, "--timeout", "0.2")
     expect(of(said, kind="process", state="silent", pid=sub.pid), f"a stopped process: {said}")
+    until(directory, "a stopped reader is not shown", lambda r: of(r, kind="lent", pid=sub.pid))
     expect(run("gc", "--directory", directory)[1] == "", "gc removes what is stopped")
     os.kill(sub.pid, signal.SIGKILL)
     sub.wait()
@@ -144,103 +141,27 @@ def check_sharing(directory):
     pub.wait()
 
 
-def lie(directory, name, answer):
-    """A socket that answers whoever asks by what `answer` sends; it goes with this process."""
-    at = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    at.bind(os.path.join(directory, name))
-    at.listen(8)
-
-    def serve():
-        try:
-            while True:
-                peer, _ = at.accept()
-                asked = peer.recv(256)
-                if asked:  # gc only looks who listens
-                    answer(peer, asked)
-                    time.sleep(0.2)
-                peer.close()
-        except OSError:
-            pass  # closed: the test is over
-    threading.Thread(target=serve, daemon=True).start()
-    return at
-
-
-def told(asked):
-    """The question as an answer: the kind stands behind magic and version."""
-    return asked[:6] + struct.pack("<H", struct.unpack_from("<H", asked, 6)[0] + 1) + asked[8:]
-
-
-def memory(data, seal=True):
-    """A memfd with this in it."""
-    fd = os.memfd_create("lie", os.MFD_ALLOW_SEALING)
-    os.write(fd, data)
-    if seal:
-        fcntl.fcntl(fd, 1033, 2)  # F_ADD_SEALS, F_SEAL_SHRINK
-    return fd
-
-
-def tell(data, seal=True):
-    """Sends a report."""
-    def answer(peer, asked):
-        fd = memory(data, seal)
-        peer.sendmsg([told(asked)], [(socket.SOL_SOCKET, socket.SCM_RIGHTS, array.array("i", [fd]))])
-        os.close(fd)
-    return answer
-
-
-def check_hostile(directory):
-    """Nobody in the directory can hold it up or make it believe something."""
-    row = struct.pack("<8IQ16s16s256s", 1, 7, 0, 64, 3, 2, 0, 0, 192, b"w" * 16, b"", b"\x1b[2J" + b"A" * 252)
-    head = lambda count, size=len(row), magic=0x32525053: struct.pack("<4IQ", magic, size, 1, count, 0)
-    full = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    full.bind(os.path.join(directory, "00full"))
-    full.listen(0)
+def check_strangers(directory):
+    """What has no counters is foreign, holds nothing up, and is left alone."""
+    sockets = {"00full": socket.SOCK_SEQPACKET, "01mute\n\x1b[31m": socket.SOCK_SEQPACKET, "02stream": socket.SOCK_STREAM}
     held = []
+    for name, kind in sockets.items():
+        held.append(socket.socket(socket.AF_UNIX, kind))
+        held[-1].bind(os.path.join(directory, name))
+        held[-1].listen(0 if name == "00full" else 8)
     for _ in range(2):
         held.append(socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET))
         held[-1].setblocking(False)
-        try:
-            held[-1].connect(os.path.join(directory, "00full"))
-        except BlockingIOError:
-            pass
-    liars = {
-        "01garbage": lambda peer, asked: peer.send(b"\xff" * 72),
-        "02short": lambda peer, asked: peer.send(b"x"),
-        "03hangup": lambda peer, asked: None,
-        "04no memory": lambda peer, asked: peer.send(told(asked)),
-        "05shrinks": tell(head(1) + row, seal=False),
-        "06empty": tell(b""),
-        "07many": tell(head(0xffffffff)),
-        "08cut": tell(head(2) + row),
-        "09size": tell(head(1, 1) + row),
-        "10magic": tell(head(1, magic=1) + row),
-        "11long": lambda peer, asked: peer.send(b"x" * 4096),
-        "12kind": tell(head(2) + b"\xff" * len(row) + row),
-        "13stream\n\x1b[31m": lambda peer, asked: peer.send(b""),
-    }
-    sockets = [lie(directory, name, answer) for name, answer in liars.items()]
-    stream = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-    stream.bind(os.path.join(directory, "14stream"))
-    stream.listen(1)
+        held[-1].connect_ex(os.path.join(directory, "00full"))
     open(os.path.join(directory, "15file"), "w", encoding="utf-8").close()
     os.symlink("/dev/null", os.path.join(directory, "16link"))
     os.mkfifo(os.path.join(directory, "17fifo"))
-
-    begun = time.monotonic()
-    said = rows(directory, "--timeout", "1")
-    expect(time.monotonic() - begun < PATIENCE_S / 2, "it took long")
-    states = {r["name"][:2]: r["state"] for r in of(said, kind="process")}
-    expect(states.pop("00", "") == "silent", f"a full backlog: {said}")
-    expect(states.pop("12", "") == "alive", "a report with a row of no kind")
-    silent = states.pop("13", "")
-    expect(silent in ("foreign", "silent"), f"an empty answer: {silent}")
-    expect(set(states) == {f"{i:02}" for i in range(1, 12)} | {"14"} and set(states.values()) == {"foreign"},
-           f"liars: {states}")
-    expect([r["bytes"] for r in of(said, kind="pool")] == [192], f"rows of liars: {of(said, kind='pool')}")
+    said = rows(directory)
+    expect({r["name"]: r["state"] for r in said} == dict.fromkeys(sockets, "foreign"), f"strangers: {said}")
     code, out, _ = run("ls", "--directory", directory)
-    expect(code == 0 and "\x1b" not in out and "AAAA" in out, "escape sequences of others reach the terminal")
+    expect(code == 0 and "\x1b" not in out and "01mute" in out, "escape sequences of others reach the terminal")
     expect(run("gc", "--directory", directory)[:2] == (0, ""), "gc removes what listens, or is no socket")
-    for one in sockets + [full, stream] + held:
+    for one in held:
         one.close()
     for name in ("15file", "16link", "17fifo"):
         expect(os.path.lexists(os.path.join(directory, name)), f"gc removed {name}")
@@ -256,7 +177,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="apus-shm-") as directory:
         check_words(directory)
         check_sharing(directory)
-        check_hostile(directory)
+        check_strangers(directory)
     return 1 if failures else 0
 
 

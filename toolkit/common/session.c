@@ -253,8 +253,8 @@ int session_open(struct session *session, const struct session_options *options,
 		apus_config_set(config, "discovery.super_client", "on", NULL, 0);
 	*session =
 		(struct session){.signal_fd = catch_signals(), .has_servers = has_servers(config)};
-	apus_config_get(config, "shm.directory", session->shm_directory,
-			sizeof(session->shm_directory));
+	apus_config_get(config, "stats.directory", session->stats_directory,
+			sizeof(session->stats_directory));
 	if (session->signal_fd < 0)
 		rc = complain_failed("cannot catch signals: %s", apus_refusal(errno));
 	else

@@ -64,7 +64,7 @@ struct session {
 	struct apus_ros_node *node; /**< with --ros: it owns the participant */
 	int signal_fd;              /**< -1: signals are not waited for */
 	bool stopped;               /**< a signal has asked for the end */
-	char shm_directory[128];    /**< as configured; "" for the user's */
+	char stats_directory[128];  /**< as configured; "" for the user's */
 	/** The bit 1 << N for each signal N that is not to end the command, and for those that have come.
 	 *  session_wait() returns SESSION_READY until the command clears `caught`. */
 	uint64_t kept, caught;

@@ -482,7 +482,7 @@ static int list(struct session *session, const struct values *values)
 		return EXIT_TIMED_OUT;
 	rc = listing_collect(session->participant, &listing);
 	if (rc == 0 && values->routes)
-		host_routes_ask(&host_routes, session->shm_directory);
+		host_routes_ask(&host_routes, session->stats_directory);
 	if (rc != 0)
 		rc = complain_failed("cannot list the domain: %s", apus_strerror(rc));
 	else

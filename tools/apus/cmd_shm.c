@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * `apus shm ls` and `apus shm gc`: what the processes of this host share memory for, and what dead ones have left.
- * Everybody is asked through the sockets of the user's directory; who does not answer is shown as silent. What is
- * told is text of others: nothing of it reaches a terminal unchecked.
+ * The sockets of shm.directory name the participants, and their counters tell the rest. Names and topics are text of
+ * others: nothing of it reaches a terminal unchecked.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -13,10 +13,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <apus/host.h>
 #include <apus/participant.h>
 
 #include "tools/apus/commands.h"
+#include "tools/observe/survey.h"
 #include "toolkit/common/guid.h"
 #include "toolkit/json/emit.h"
 #include "toolkit/common/session.h"
@@ -24,9 +24,25 @@
 
 struct values {
 	struct session_options session;
-	const char *directory;
-	bool json, dry_run;
+	const char *directory, *stats_directory;
+	struct subject *subjects;
+	bool json, dry_run, has_removed;
 	int64_t timeout_ns;
+};
+
+enum state { ALIVE, SILENT, FOREIGN, DEAD };
+enum kind { PROCESS, POOL, LENT, BORROWED, NETWORK };
+
+/* One line of the listing. The process of a match is that of its other side. */
+struct line {
+	enum kind kind;
+	enum state state;
+	const char *name; /* of a process's socket; otherwise the topic */
+	uint32_t pid;
+	struct apus_guid writer, reader;
+	uint64_t bytes;
+	uint32_t slot_bytes, slots, slots_used, waiting;
+	int reason; /* enum apus_shm_reason */
 };
 
 static const char *const states[] = {"alive", "silent", "foreign", "dead"};
@@ -62,7 +78,7 @@ static const char *program_of(uint32_t pid, char *text_out, size_t text_bytes)
 	return text_out;
 }
 
-static void print_process(uint32_t pid)
+static void print_pid(uint32_t pid)
 {
 	char program[32];
 
@@ -92,30 +108,29 @@ static void print_topic(const char *topic)
 
 /* ---- apus shm ls ----------------------------------------------------------------------------------- */
 
-static void print_head(const struct apus_host_row *row)
+static void print_head(const struct line *row)
 {
 	fputs(ink(stdout, INK_STRONG), stdout);
 	print_escaped(stdout, row->name);
 	printf("%s  ", ink(stdout, INK_NONE));
-	if (row->state != APUS_HOST_DEAD && row->pid) {
-		print_process(row->pid);
+	if (row->state != DEAD && row->pid) {
+		print_pid(row->pid);
 		fputs("  ", stdout);
 	}
 	printf("%s%s%s", ink(stdout, state_inks[row->state]), states[row->state],
 	       ink(stdout, INK_NONE));
-	if (row->state == APUS_HOST_ALIVE && row->bytes) {
+	if (row->state == ALIVE && row->bytes) {
 		fputs("  shares ", stdout);
 		print_bytes(row->bytes);
 	}
 	putchar('\n');
 }
 
-static bool print_text(const struct apus_host_row *row, void *user)
+static void print_text(const struct line *row)
 {
-	(void)user;
 	switch (row->kind) {
-	case APUS_HOST_PROCESS: print_head(row); return true;
-	case APUS_HOST_POOL:
+	case PROCESS: print_head(row); return;
+	case POOL:
 		print_guid("  writer ", &row->writer);
 		fputs("  ", stdout);
 		print_topic(row->name);
@@ -123,72 +138,134 @@ static bool print_text(const struct apus_host_row *row, void *user)
 		       row->slot_bytes);
 		print_bytes(row->bytes);
 		putchar('\n');
-		return true;
-	case APUS_HOST_LENT:
+		return;
+	case LENT:
 		print_guid("    to ", &row->reader);
 		fputs("  ", stdout);
-		print_process(row->pid);
-		printf("%s  has %u of %u slots, %u waiting, ring ",
-		       row->state == APUS_HOST_DEAD ? "  gone" : "", row->slots_used, row->slots,
+		print_pid(row->pid);
+		printf("  has %u of %u slots, %u waiting, ring ", row->slots_used, row->slots,
 		       row->waiting);
 		print_bytes(row->bytes);
 		putchar('\n');
-		return true;
-	case APUS_HOST_NETWORK:
+		return;
+	case NETWORK:
 		print_guid("  by the network: writer ", &row->writer);
 		fputs("  ", stdout);
 		print_topic(row->name);
 		print_guid("  to ", &row->reader);
 		printf(", because %s\n", apus_shm_reason_text(row->reason));
-		return true;
+		return;
 	default:
 		print_guid("  reader ", &row->reader);
 		fputs("  ", stdout);
 		print_topic(row->name);
 		print_guid("  from ", &row->writer);
 		fputs("  ", stdout);
-		print_process(row->pid);
-		puts(row->state == APUS_HOST_DEAD ? "  gone" : "");
-		return true;
+		print_pid(row->pid);
+		putchar('\n');
+		return;
 	}
 }
 
-static bool print_json(const struct apus_host_row *row, void *user)
+static void print_json(const struct line *row)
 {
 	char program[32], guid[GUID_TEXT_BYTES];
 
-	(void)user;
 	emit_begin(stdout);
 	emit_text("kind", kinds[row->kind]);
 	emit_text("state", states[row->state]);
-	emit_text(row->kind == APUS_HOST_PROCESS ? "name" : "topic", row->name);
+	emit_text(row->kind == PROCESS ? "name" : "topic", row->name);
 	emit_uint("pid", row->pid);
 	emit_text("program", program_of(row->pid, program, sizeof(program)));
 	emit_uint("bytes", row->bytes);
-	if (row->kind != APUS_HOST_PROCESS)
+	if (row->kind != PROCESS)
 		emit_text("writer", guid_to_text(&row->writer, guid));
-	if (row->kind >= APUS_HOST_LENT)
+	if (row->kind >= LENT)
 		emit_text("reader", guid_to_text(&row->reader, guid));
-	if (row->kind == APUS_HOST_POOL || row->kind == APUS_HOST_LENT) {
+	if (row->kind == POOL || row->kind == LENT) {
 		emit_uint("slots", row->slots);
 		emit_uint("slots_used", row->slots_used);
 	}
-	if (row->kind == APUS_HOST_NETWORK)
+	if (row->kind == NETWORK)
 		emit_text("why", apus_shm_reason_text(row->reason));
-	if (row->kind == APUS_HOST_POOL)
+	if (row->kind == POOL)
 		emit_uint("slot_bytes", row->slot_bytes);
-	if (row->kind == APUS_HOST_LENT)
+	if (row->kind == LENT)
 		emit_uint("waiting", row->waiting);
 	emit_end();
-	return true;
+}
+
+/* A row without shared memory gives a line of the kind PROCESS. */
+static struct line line_of(const struct values *v, const struct survey_row *r)
+{
+	const struct apus_stats_row *row = &r->row;
+	const bool is_reader = row->kind == APUS_STATS_MATCHED_READER;
+	const struct subject *peer;
+	struct line l = {.name = row->topic, .writer = row->guid};
+
+	if (!r->endpoint) {
+		l.kind = row_find(row, "writer.shm_bytes") ? POOL : PROCESS;
+		l.bytes = row_value(row, "writer.shm_bytes");
+		l.slot_bytes = (uint32_t)row_value(row, "writer.shm_slot_bytes");
+		l.slots = (uint32_t)row_value(row, "writer.shm_slots");
+		l.slots_used = (uint32_t)row_value(row, "writer.shm_slots_used");
+		return l;
+	}
+	l.writer = is_reader ? r->endpoint->row.guid : row->guid;
+	l.reader = is_reader ? row->guid : r->endpoint->row.guid;
+	l.reason = (int)row_value(row, "match.shm_fallback");
+	l.bytes = row_value(row, "match.shm_bytes");
+	l.kind = l.reason ? NETWORK : !l.bytes ? PROCESS : is_reader ? LENT : BORROWED;
+	l.slots = (uint32_t)row_value(row, "match.shm_slots");
+	l.slots_used = (uint32_t)row_value(row, "match.shm_slots_used");
+	l.waiting = (uint32_t)row_value(row, "match.shm_waiting");
+	peer = l.bytes ? survey_participant(v->subjects, &row->guid) : NULL;
+	l.pid = peer ? peer->pid : 0;
+	return l;
+}
+
+static const struct subject *subject_of(const struct values *v, const char *name)
+{
+	struct apus_guid guid;
+
+	return survey_prefix_of(name, &guid) ? survey_participant(v->subjects, &guid) : NULL;
+}
+
+static void print_participant(void *user, const char *name, bool is_alive)
+{
+	const struct values *v = user;
+	void (*print)(const struct line *) = v->json ? print_json : print_text;
+	const struct subject *s = is_alive ? subject_of(v, name) : NULL;
+	const struct survey_row *rows = s ? s->rows : NULL;
+	struct line head = {PROCESS, is_alive ? FOREIGN : DEAD, name, s ? s->pid : 0};
+
+	if (s && s->mute)
+		head.state = SILENT;
+	else if (rows && row_find(&rows->row, "shm.match_ends"))
+		head.state = ALIVE;
+	for (const struct survey_row *r = rows; r; r = r->next)
+		if (r->row.kind != APUS_STATS_MATCHED_WRITER)
+			head.bytes += row_value(&r->row, r->endpoint ? "match.shm_bytes"
+								     : "writer.shm_bytes");
+	print(&head);
+	for (int is_network = 0; is_network < 2; is_network++)
+		for (const struct survey_row *r = rows; r; r = r->next) {
+			const struct line l = line_of(v, r);
+
+			if (l.kind != PROCESS && (l.kind == NETWORK) == is_network)
+				print(&l);
+		}
 }
 
 /* ---- apus shm gc ----------------------------------------------------------------------------------- */
 
-static void print_removed(const char *name, void *user)
+static void print_removed(void *user, const char *name, bool is_alive)
 {
-	const struct values *v = user;
+	struct values *v = user;
 
+	if (is_alive)
+		return;
+	v->has_removed = true;
 	if (!v->json) {
 		fputs(v->dry_run ? "would remove " : "removed ", stdout);
 		print_escaped(stdout, name);
@@ -203,12 +280,11 @@ static void print_removed(const char *name, void *user)
 
 /* ---- both ------------------------------------------------------------------------------------------ */
 
-static int failure(const struct values *v, int rc)
+static int failure(const struct values *v, const char *path, int rc)
 {
-	char path[108] = "";
 	const char *why = apus_strerror(rc);
 
-	switch (apus_host_directory(v->directory, path, sizeof(path))) {
+	switch (rc) {
 	case APUS_EPERM:
 		why = "must be a directory of yours alone, not a link (chmod 700), or of your group (770)";
 		break;
@@ -219,29 +295,34 @@ static int failure(const struct values *v, int rc)
 	return complain_failed("%s: %s", *path ? path : v->directory, why);
 }
 
-static int list(const struct values *v)
+static int list(struct values *v)
 {
-	char path[108];
-	int rc = apus_host_directory(v->directory, path, sizeof(path));
+	const struct survey_scope scope = {.directory = v->stats_directory,
+					   .timeout_ns = v->timeout_ns};
+	char path[108] = "";
+	int count, rc = survey_take(&scope, &v->subjects);
 
-	if (rc != 0)
-		return failure(v, rc);
-	rc = apus_host_visit(v->directory, v->timeout_ns, v->json ? print_json : print_text, NULL);
-	if (rc < 0)
-		return failure(v, rc);
-	if (rc == 0 && !v->json)
+	count = rc ? 0
+		   : apus_stats_sweep_shm(v->directory, false, print_participant, v, path,
+					  sizeof(path));
+	survey_free(v->subjects);
+	if (count < 0)
+		return failure(v, path, count);
+	if (rc == EXIT_DONE && count == 0 && !v->json)
 		printf("nobody in %s (participants with shm=off are not there; --directory looks elsewhere)\n",
 		       path);
-	return EXIT_DONE;
+	return rc;
 }
 
 static int clean(struct values *v)
 {
-	int rc = apus_host_clean(v->directory, v->dry_run, print_removed, v);
+	char path[108] = "";
+	int rc = apus_stats_sweep_shm(v->directory, !v->dry_run, print_removed, v, path,
+				      sizeof(path));
 
 	if (rc < 0)
-		return failure(v, rc);
-	if (rc == 0 && !v->json)
+		return failure(v, path, rc);
+	if (!v->has_removed && !v->json)
 		note("nothing to remove");
 	return EXIT_DONE;
 }
@@ -249,7 +330,7 @@ static int clean(struct values *v)
 /* --directory, else the setting, else NULL for the user's. */
 static int choose_directory(struct values *v)
 {
-	static char configured[PATH_MAX];
+	static char configured[PATH_MAX], stats[PATH_MAX];
 	char group[1024] = "";
 	struct apus_config *config;
 	int rc = session_configure(&v->session, NULL, &config);
@@ -258,6 +339,8 @@ static int choose_directory(struct values *v)
 		return rc;
 	apus_config_get(config, "shm.directory", configured, sizeof(configured));
 	apus_config_get(config, "shm.group", group, sizeof(group));
+	apus_config_get(config, "stats.directory", stats, sizeof(stats));
+	v->stats_directory = *stats ? stats : NULL;
 	apus_config_destroy(config);
 	if (!*configured && *group) {
 		const struct group *entry = getgrnam(group);
@@ -317,7 +400,7 @@ const struct command cmd_shm = {
 	"hold them, and why a match uses the network instead. A participant is:\n"
 	"  alive    it has answered\n"
 	"  silent   it has not answered in time; its process may be stopped\n"
-	"  foreign  its socket belongs to another program or another release of Apus\n"
+	"  foreign  it has another user, stats.directory or release, has stats.socket = off, or is not Apus\n"
 	"  dead     its process was killed; gc removes the socket\n"
 	"The kernel frees the memory itself when the last process unmaps it.\n",
 	options,

@@ -6,21 +6,14 @@
 #ifndef APUS_TOOLS_HOST_ROUTES_H
 #define APUS_TOOLS_HOST_ROUTES_H
 
-#include <apus/participant.h>
-
-/** A match as its writer's or reader's participant has it. */
-struct host_route {
-	struct apus_guid writer, reader;
-	int reason; /* enum apus_shm_reason */
-};
+#include "tools/observe/survey.h"
 
 struct host_routes {
-	struct host_route *items; /**< sorted */
-	size_t count, capacity;
+	struct subject *subjects;
 };
 
-/** Asks everybody in a directory ("": the user's). Whoever does not answer is left out, and so is everybody if the
- *  directory cannot be used. Fills a zero-initialised table; host_routes_fini() frees it. */
+/** Asks the participants in a stats.directory ("": the user's). Those that do not answer are left out.
+ *  Fills a zero-initialised table; host_routes_fini() frees it. */
 void host_routes_ask(struct host_routes *table, const char *directory);
 void host_routes_fini(struct host_routes *table);
 

@@ -27,6 +27,7 @@
 /* Reads one subject on a thread of its own, so that all stalled subjects share one time-out. */
 struct collector {
 	struct subject *subject;
+	int64_t timeout_ns;
 	pthread_t thread;
 	bool has_thread;
 	struct survey_row **row_end;
@@ -88,7 +89,8 @@ static void *collect(void *user)
 	struct collector *c = user;
 	struct subject *s = c->subject;
 	struct apus_stats *stats;
-	int rc = apus_stats_open(s->path, &stats);
+	int rc = c->timeout_ns ? apus_stats_open_within(s->path, c->timeout_ns, &stats)
+			       : apus_stats_open(s->path, &stats);
 
 	if (rc == 0) {
 		s->pid = apus_stats_pid(stats);
@@ -114,7 +116,7 @@ static void finish(struct collector *c)
 		pthread_join(c->thread, NULL);
 }
 
-static void collect_all(struct subject *subjects)
+static void collect_all(struct subject *subjects, int64_t timeout_ns)
 {
 	struct collector collectors[THREADS_MAX] = {0};
 	pthread_attr_t attributes;
@@ -126,7 +128,7 @@ static void collect_all(struct subject *subjects)
 		struct collector *c = &collectors[count++ % THREADS_MAX];
 
 		finish(c);
-		*c = (struct collector){.subject = s, .row_end = &s->rows};
+		*c = (struct collector){s, timeout_ns, .row_end = &s->rows};
 		c->has_thread = pthread_create(&c->thread, &attributes, collect, c) == 0;
 		if (!c->has_thread)
 			collect(c);
@@ -193,7 +195,7 @@ int survey_take(const struct survey_scope *scope, struct subject **subjects_out)
 	rc = list_subjects(scope, subjects_out);
 	if (rc != 0)
 		return complain_failed("cannot look for participants: %s", apus_last_error(rc));
-	collect_all(*subjects_out);
+	collect_all(*subjects_out, scope->timeout_ns);
 	for (struct subject **link = subjects_out, *s; (s = *link);) {
 		rc = s->error;
 		if (rc == 0 && (named || !is_duplicate(*subjects_out, s))) {
@@ -278,12 +280,19 @@ const char *row_problem(const struct subject *s, const struct apus_stats_row *ro
 	return s->stale ? "stale" : "stalled";
 }
 
-uint64_t row_value(const struct apus_stats_row *row, const char *name)
+const struct apus_stat *row_find(const struct apus_stats_row *row, const char *name)
 {
 	for (uint32_t i = 0; i < row->stat_count; i++)
 		if (strcmp(row->stats[i].name, name) == 0)
-			return row->stats[i].value;
-	return 0;
+			return &row->stats[i];
+	return NULL;
+}
+
+uint64_t row_value(const struct apus_stats_row *row, const char *name)
+{
+	const struct apus_stat *stat = row_find(row, name);
+
+	return stat ? stat->value : 0;
 }
 
 const struct subject *survey_owner(const struct subject *s, const struct apus_guid *guid)
@@ -291,6 +300,33 @@ const struct subject *survey_owner(const struct subject *s, const struct apus_gu
 	while (s && !(s->rows && memcmp(&s->rows->row.guid, guid, PREFIX_BYTES) == 0))
 		s = s->next;
 	return s;
+}
+
+bool survey_prefix_of(const char *name, struct apus_guid *guid_out)
+{
+	const size_t digits = (size_t)2 * PREFIX_BYTES;
+
+	*guid_out = (struct apus_guid){};
+	if (strspn(name, "0123456789abcdef") != digits || name[digits])
+		return false;
+	for (size_t i = 0; i < PREFIX_BYTES; i++)
+		guid_out->bytes[i] =
+			(uint8_t)strtoul((char[]){name[2 * i], name[2 * i + 1], 0}, NULL, 16);
+	return true;
+}
+
+const struct subject *survey_participant(const struct subject *s, const struct apus_guid *guid)
+{
+	const struct subject *owner = survey_owner(s, guid);
+	struct apus_guid named;
+
+	/* The name of a participant's socket is PID-PREFIX. */
+	for (; s && !owner; s = s->next)
+		if (s->mute && strrchr(s->path, '-') &&
+		    survey_prefix_of(strrchr(s->path, '-') + 1, &named) &&
+		    memcmp(&named, guid, PREFIX_BYTES) == 0)
+			owner = s;
+	return owner;
 }
 
 void print_process(const struct subject *s)

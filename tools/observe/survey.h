@@ -39,6 +39,7 @@ struct survey_scope {
 	int path_count;
 	const char *directory; /**< NULL: the user's default */
 	bool may_vanish;       /**< a named file that is missing is no error */
+	int64_t timeout_ns;    /**< for a participant's answer; 0: that of apus_stats_open() */
 };
 
 /** Collects the subjects. Returns an exit code; survey_free() is due in any case. */
@@ -54,11 +55,18 @@ const char *row_kind(const struct apus_stats_row *row);
 bool row_is_head(const struct apus_stats_row *row);
 /** The row's problem, or that of its subject if it is the head. */
 const char *row_problem(const struct subject *subject, const struct apus_stats_row *row);
+/** The counter of that name, or NULL. */
+const struct apus_stat *row_find(const struct apus_stats_row *row, const char *name);
 /** The value of a counter; 0 if the row has none of that name. */
 uint64_t row_value(const struct apus_stats_row *row, const char *name);
 
 /** The subject that owns an endpoint, or NULL. */
 const struct subject *survey_owner(const struct subject *subjects, const struct apus_guid *guid);
+/** The same, but it also finds a subject that does not answer. */
+const struct subject *survey_participant(const struct subject *subjects,
+					 const struct apus_guid *guid);
+/** Reads a GUID prefix in hexadecimal, as the names of sockets have it. */
+bool survey_prefix_of(const char *name, struct apus_guid *guid_out);
 /** Prints " NAME[PID]" for a subject; nothing for NULL. */
 void print_process(const struct subject *subject);
 /** Prints a line if the subject's counters are old or missing. */

@@ -19,9 +19,7 @@ enum apus_ctl_shm_kind {
 	APUS_CTL_SHM_REFUSE,
 	APUS_CTL_SHM_DETACH,
 	APUS_CTL_SHM_WITHDRAW,
-	APUS_CTL_SHM_ASK, /* of no participant: what do you share? */
-	APUS_CTL_SHM_TOLD,
-	APUS_CTL_SHM_BYE,      /* the last one of a participant that is destroyed */
+	APUS_CTL_SHM_BYE = 10, /* the last one of a participant that is destroyed */
 	APUS_CTL_SHM_WAITS,    /* a reader has a match and no offer */
 	APUS_CTL_SHM_DOORBELL, /* of a writer's worker, ahead of its first offer */
 	APUS_CTL_SHM_BITMAP /* the ready bitmap of a reader's worker, ahead of its first ACCEPT */
@@ -117,7 +115,6 @@ struct apus_ctl_shm_connection {
 	struct apus_ctl_shm_peer *peer; /* NULL: it has not said who it is */
 	int fd;
 	bool is_ready;        /* it is to be read in this round */
-	bool answered;        /* it has asked; once is enough */
 	bool is_unanswerable; /* its HELLO was in order, and no connection can be made in return */
 };
 
@@ -225,10 +222,6 @@ struct apus_ctl_shm {
 
 /* ---- shm/link.c ----------------------------------------------------------------------------- */
 
-/** Marks a message as ours, of this version; p: the sender, or NULL where nobody is. */
-void apus_ctl_shm_sign(const struct apus_participant *p, struct apus_ctl_shm_message *m);
-/** True if it is marked so. */
-bool apus_ctl_shm_is_ours(const struct apus_ctl_shm_message *m);
 /** Sends a message with descriptors, or keeps it until there is room; returns as apus_shm_send(). */
 int apus_ctl_shm_say(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 		     struct apus_ctl_shm_message *m, const int *fds, uint32_t fd_count);
@@ -345,16 +338,6 @@ void apus_ctl_shm_recount(struct apus_participant *p, const struct apus_ctl_matc
 void apus_ctl_shm_start_endpoint(struct apus_participant *p, struct apus_ctl_endpoint *e);
 void apus_ctl_shm_start_peer(struct apus_participant *p, struct apus_ctl_shm_peer *peer);
 void apus_ctl_shm_start_used_readers(struct apus_participant *p);
-
-/* ---- shm/tell.c ----------------------------------------------------------------------------- */
-
-/** Calls `visit` for each match that takes the network though both sides are on this host and share memory. */
-void apus_ctl_shm_visit_network(const struct apus_participant *p,
-				void (*visit)(void *user, const struct apus_guid *writer,
-					      const struct apus_guid *reader, int why),
-				void *user);
-/** Answers, on a connection, what this participant shares. */
-void apus_ctl_shm_tell(struct apus_participant *p, int fd);
 
 /* ---- shm/shm.c ---------------------------------------------------------------------------------- */
 

@@ -88,15 +88,7 @@ static void release_spare(struct apus_ctl_shm *s, struct apus_ctl_shm_peer *peer
 
 /* --- peers --------------------------------------------------------------------------------------- */
 
-void apus_ctl_shm_sign(const struct apus_participant *p, struct apus_ctl_shm_message *m)
-{
-	m->magic = MAGIC;
-	m->version = VERSION;
-	if (p)
-		m->sender = p->prefix;
-}
-
-bool apus_ctl_shm_is_ours(const struct apus_ctl_shm_message *m)
+static bool is_ours(const struct apus_ctl_shm_message *m)
 {
 	return m->magic == MAGIC && m->version == VERSION;
 }
@@ -200,7 +192,9 @@ int apus_ctl_shm_say(struct apus_participant *p, struct apus_ctl_shm_peer *peer,
 {
 	int rc = APUS_EAGAIN;
 
-	apus_ctl_shm_sign(p, m);
+	m->magic = MAGIC;
+	m->version = VERSION;
+	m->sender = p->prefix;
 	if (peer->out < 0)
 		return APUS_ECLOSED;
 	if (!peer->letters && (rc = transmit(p->shm, peer, m, fds, fd_count)) == APUS_EAGAIN &&
@@ -508,13 +502,8 @@ static bool handle(struct apus_participant *p, struct apus_ctl_shm_connection *c
 	if (raw->length != sizeof(m))
 		return false;
 	memcpy(&m, raw->bytes, sizeof(m));
-	if (!apus_ctl_shm_is_ours(&m))
+	if (!is_ours(&m))
 		return false;
-	if (!c->peer && !c->answered && m.kind == APUS_CTL_SHM_ASK) {
-		c->answered = true;
-		apus_ctl_shm_tell(p, c->fd);
-		return true; /* who asks hangs up */
-	}
 	if (!c->peer) {
 		if (m.kind != APUS_CTL_SHM_HELLO || apus_prefix_equal(&m.sender, &p->prefix))
 			return false;

@@ -4,7 +4,6 @@ control_sources += files(
   'channel.c',
   'doorbell.c',
   'fallback.c',
-  'host.c',
   'idle.c',
   'link.c',
   'memory.c',

@@ -98,6 +98,25 @@ struct apus_ctl_shm_summary {
 	uint32_t fallbacks[APUS_SHM_REASONS]; /**< matches that take the network now, by reason */
 };
 void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl_shm_summary *out);
+
+/** The shared memory of a writer's pool, or of one end of a match. `bytes` is 0 if it has none. */
+struct apus_ctl_shm_use {
+	uint64_t bytes;
+	uint32_t slot_bytes; /**< of a pool */
+	uint32_t slots,
+		slots_used; /**< of a pool; or those that a writer's reader may hold, and holds */
+	uint32_t waiting;   /**< samples in the log that a writer's reader has not taken */
+	int fallback; /**< why a match on this host takes the network: enum apus_shm_reason, or 0 */
+};
+/** These two also need the lock of the local endpoint's worker. */
+void apus_ctl_shm_use_of_pool(const struct apus_participant *p, const struct apus_writer *w,
+			      struct apus_ctl_shm_use *out);
+void apus_ctl_shm_use_of_match(const struct apus_participant *p, const struct apus_guid *writer,
+			       const struct apus_guid *reader, bool is_writer,
+			       struct apus_ctl_shm_use *out);
+/** The ends of matches that count against shm.matches; -1 without shared memory. */
+int64_t apus_ctl_shm_count_ends(const struct apus_participant *p);
+
 /** The setting or command that removes an enum apus_shm_reason, with a comment behind a "#". */
 const char *apus_ctl_shm_remedy(int reason);
 

@@ -1,42 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Telling whoever asks what this participant shares with others of this host: `apus shm ls`. One answer a connection, as
- * memory rather than messages, so that no slow asker can keep anything waiting.
- *
- * Under the participant's lock, and for each writer under the turn of its worker: counts are of one instant there.
- */
+/* What this participant shares with others of its host, for its report and its counters. Under the participant's lock. */
 #include "control/participant/shm/internal.h"
-#include "control/participant/shm/report.h"
 
-#include <apus/host.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-static uint32_t pid_of(const struct apus_ctl_shm_peer *peer)
-{
-	struct ucred cred;
-	socklen_t bytes = sizeof(cred);
-
-	return peer->out >= 0 && getsockopt(peer->out, SOL_SOCKET, SO_PEERCRED, &cred, &bytes) == 0
-		       ? (uint32_t)cred.pid
-		       : 0;
-}
-
-static struct apus_ctl_shm_report_row *new_row(struct apus_ctl_shm_report *report, uint32_t max,
-					       enum apus_host_kind kind, const char *topic)
-{
-	struct apus_ctl_shm_report_row *row;
-
-	if (report->row_count == max)
-		return NULL;
-	row = &report->rows[report->row_count++];
-	row->kind = kind;
-	snprintf(row->topic, sizeof(row->topic), "%s", topic);
-	return row;
-}
 
 /* Iterates the routes from a writer to its readers. */
 static struct apus_ctl_shm_route *next_reader(const struct apus_participant *p,
@@ -72,127 +38,72 @@ static uint32_t count_waiting(struct apus_ctl_shm_route *r)
 			  (m->spill_floor > m->taken ? m->spill_floor - m->taken : 0));
 }
 
-static void add_route(struct apus_ctl_shm_report *report, uint32_t max,
-		      struct apus_ctl_shm_route *r, const char *topic)
-{
-	bool is_own = memcmp(&r->writer, &r->reader, sizeof(struct apus_prefix)) == 0;
-	struct apus_ctl_shm_report_row *row =
-		new_row(report, max, r->is_writer ? APUS_HOST_LENT : APUS_HOST_BORROWED, topic);
-
-	if (!row)
-		return;
-	row->writer = r->writer;
-	row->reader = r->reader;
-	row->pid = is_own ? (uint32_t)getpid() : pid_of(r->peer);
-	row->dead = !is_own && r->peer->out < 0;
-	if (!r->is_writer) {
-		row->bytes = r->mapped_bytes[1] + r->mapped_bytes[2] -
-			     apus_shm_spill_bytes(r->in.log.shape);
-		return;
-	}
-	row->bytes = bytes_of(r);
-	row->slots = r->log->terms.quota;
-	row->slots_used = apus_shm_tickets_held(&r->log->dp.tickets, &r->out.member);
-	row->waiting = count_waiting(r);
-	report->bytes += row->bytes;
-}
-
-/* A writer that somebody reads, with its readers. */
-static void add_writer(struct apus_participant *p, struct apus_ctl_shm_report *report, uint32_t max,
-		       struct apus_writer *w)
+void apus_ctl_shm_use_of_pool(const struct apus_participant *p, const struct apus_writer *w,
+			      struct apus_ctl_shm_use *out)
 {
 	const struct apus_dp_pool *pool = &w->dp->cache.pool;
-	struct apus_ctl_shm_report_row *row;
 
-	row = next_reader(p, w, NULL) ? new_row(report, max, APUS_HOST_POOL, w->topic) : NULL;
-	if (!row)
+	*out = (struct apus_ctl_shm_use){};
+	if (!p->shm || !next_reader(p, w, NULL))
 		return;
-	apus_dp_worker_take_turn(w->worker);
-	row->writer = w->dp->config.guid;
-	row->bytes = pool->segment.bytes + pool->bytes;
-	row->slot_bytes = APUS_DP_SLOT_PAYLOAD +
-			  (pool->fixed_bytes ? pool->fixed_bytes : w->dp->credit.largest_bytes);
-	row->slots = w->dp->cache.slot_count;
 	for (struct apus_ctl_shm_route *r = NULL; (r = next_reader(p, w, r));)
 		apus_shm_tickets_collect(&r->log->dp.tickets);
-	row->slots_used = apus_dp_cache_slots_in_use(&w->dp->cache);
-	report->bytes += row->bytes;
-	for (struct apus_ctl_shm_route *r = NULL; (r = next_reader(p, w, r));)
-		add_route(report, max, r, w->topic);
-	apus_dp_worker_end_turn(w->worker);
+	out->bytes = pool->segment.bytes + pool->bytes;
+	out->slot_bytes = APUS_DP_SLOT_PAYLOAD +
+			  (pool->fixed_bytes ? pool->fixed_bytes : w->dp->credit.largest_bytes);
+	out->slots = w->dp->cache.slot_count;
+	out->slots_used = apus_dp_cache_slots_in_use(&w->dp->cache);
 }
 
-static void add_readers(struct apus_participant *p, struct apus_ctl_shm_report *report,
-			uint32_t max)
+/* Why a match takes the network although both sides are on this host and share memory; otherwise 0. */
+static int fallback_of(const struct apus_ctl_shm *s, const struct apus_ctl_match *match)
 {
-	for (struct apus_ctl_shm_route *r = p->shm->routes; r; r = r->next) {
-		const struct apus_ctl_endpoint *e;
-		const struct apus_reader *reader;
+	const struct apus_ctl_shm_match *m = match ? &s->matches[match->idx] : NULL;
 
-		if (r->is_writer || r->state != APUS_CTL_SHM_READY)
-			continue;
-		e = apus_ctl_graph_endpoint(p->graph, &r->reader);
-		reader = e && e->own ? e->own->local.owner : NULL;
-		add_route(report, max, r, reader ? reader->topic : "");
+	return m && m->network_id == match->id && m->why >= APUS_SHM_VERSION ? m->why : 0;
+}
+
+void apus_ctl_shm_use_of_match(const struct apus_participant *p, const struct apus_guid *writer,
+			       const struct apus_guid *reader, bool is_writer,
+			       struct apus_ctl_shm_use *out)
+{
+	struct apus_ctl_shm_route *r = NULL;
+
+	*out = (struct apus_ctl_shm_use){};
+	if (!p->shm)
+		return;
+	do
+		r = apus_ctl_shm_next_of_pair(p->shm, writer, reader, r);
+	while (r && (r->is_writer != is_writer || r->ended || !apus_ctl_shm_is_usable(r)));
+	if (!r) {
+		out->fallback = fallback_of(p->shm, apus_ctl_shm_match_of(p, writer, reader));
+	} else if (is_writer) {
+		out->bytes = bytes_of(r);
+		out->slots = r->log->terms.quota;
+		out->slots_used = apus_shm_tickets_held(&r->log->dp.tickets, &r->out.member);
+		out->waiting = count_waiting(r);
+	} else {
+		out->bytes = r->mapped_bytes[1] + r->mapped_bytes[2] -
+			     apus_shm_spill_bytes(r->in.log.shape);
 	}
 }
 
-/* ---- what takes the network ------------------------------------------------------------------------- */
-
-void apus_ctl_shm_visit_network(const struct apus_participant *p,
-				void (*visit)(void *user, const struct apus_guid *writer,
-					      const struct apus_guid *reader, int why),
-				void *user)
+int64_t apus_ctl_shm_count_ends(const struct apus_participant *p)
 {
-	const struct apus_ctl_shm *s = p->shm;
+	return p->shm ? (int64_t)p->shm->route_count : -1;
+}
+
+static void count_fallbacks(const struct apus_participant *p, struct apus_ctl_shm_summary *out)
+{
 	const struct apus_ctl_endpoint *e = NULL;
 
 	while ((e = apus_ctl_graph_next_endpoint(p->graph, e)) && e->is_local) {
 		const struct apus_ctl_match *m = NULL;
 
-		while (!e->is_builtin && (m = apus_ctl_graph_next_match(p->graph, e, m))) {
-			if (s->matches[m->idx].network_id != m->id ||
-			    s->matches[m->idx].why < APUS_SHM_VERSION)
-				continue;
-			visit(user, &apus_ctl_graph_endpoint_at(p->graph, m->writer)->guid,
-			      &apus_ctl_graph_endpoint_at(p->graph, m->reader)->guid,
-			      s->matches[m->idx].why);
-		}
+		while (!e->is_builtin && (m = apus_ctl_graph_next_match(p->graph, e, m)))
+			if (fallback_of(p->shm, m))
+				out->fallbacks[fallback_of(p->shm, m)]++;
 	}
-}
-
-/* Where rows of a report go. */
-struct report {
-	const struct apus_participant *p;
-	struct apus_ctl_shm_report *to; /* NULL: only counted */
-	uint32_t max, count;
-};
-
-static void add_network(void *user, const struct apus_guid *writer, const struct apus_guid *reader,
-			int why)
-{
-	struct report *r = user;
-	struct apus_ctl_shm_report_row *row;
-	const struct apus_ctl_endpoint *w = apus_ctl_graph_endpoint(r->p->graph, writer);
-
-	r->count++;
-	if (!r->to)
-		return;
-	row = new_row(r->to, r->max, APUS_HOST_NETWORK,
-		      apus_wire_record_text(w->record, w->record->topic));
-	if (!row)
-		return;
-	row->writer = *writer;
-	row->reader = *reader;
-	row->reason = (uint32_t)why;
-}
-
-static void count_reason(void *user, const struct apus_guid *writer, const struct apus_guid *reader,
-			 int why)
-{
-	(void)writer;
-	(void)reader;
-	((struct apus_ctl_shm_summary *)user)->fallbacks[why]++;
 }
 
 void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl_shm_summary *out)
@@ -222,37 +133,5 @@ void apus_ctl_domain_shm_state(const struct apus_participant *p, struct apus_ctl
 		out->bytes += w->dp->cache.pool.segment.bytes + w->dp->cache.pool.bytes;
 		apus_dp_worker_end_turn(w->worker);
 	}
-	apus_ctl_shm_visit_network(p, count_reason, out);
-}
-
-/* ---- the answer ------------------------------------------------------------------------------------- */
-
-void apus_ctl_shm_tell(struct apus_participant *p, int fd)
-{
-	struct report network = {.p = p};
-	struct apus_ctl_shm_message m = {.kind = APUS_CTL_SHM_TOLD};
-	struct apus_shm_segment segment;
-	struct apus_ctl_shm_report *report;
-	uint32_t max = 2 * p->shm->route_count; /* a pool has at least one */
-
-	apus_ctl_shm_visit_network(p, add_network, &network);
-	max += network.count;
-	if (max > APUS_CTL_SHM_ROWS_MAX)
-		max = APUS_CTL_SHM_ROWS_MAX;
-	if (apus_shm_segment_create(sizeof(*report) + max * sizeof(report->rows[0]), APUS_SHM_OWN,
-				    &segment) != 0)
-		return;
-	report = segment.base;
-	report->magic = APUS_CTL_SHM_REPORT;
-	report->size = sizeof(report->rows[0]);
-	report->pid = (uint32_t)getpid();
-	for (struct apus_writer *w = p->writers; w; w = w->next)
-		add_writer(p, report, max, w);
-	add_readers(p, report, max);
-	network.to = report;
-	network.max = max;
-	apus_ctl_shm_visit_network(p, add_network, &network);
-	apus_ctl_shm_sign(p, &m);
-	(void)apus_shm_send(fd, &m, sizeof(m), &segment.fd, 1);
-	apus_shm_segment_destroy(&segment);
+	count_fallbacks(p, out);
 }

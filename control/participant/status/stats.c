@@ -13,6 +13,7 @@
 #include "base/denial.h"
 #include "base/error.h"
 #include "base/shared/refusal.h"
+#include "control/participant/shm/shm.h"
 #include "control/participant/status/status.h"
 #include "control/participant/status/stats_socket.h"
 
@@ -38,6 +39,7 @@
 #define ROW_STATS   160
 #define NAME_BYTES  40
 #define PERIOD_NS   (250 * APUS_NS_PER_MS)
+#define ANSWER_NS   (2 * APUS_NS_PER_SEC)
 #define TRIES       1000
 #define CLAIM_TRIES 8
 #define MATCH_ROWS  4096 /* more matches are counted, not shown */
@@ -592,6 +594,39 @@ static void put_path(struct row *r, const struct apus_dp_writer *w,
 								    : limit);
 }
 
+static void put_pool(const struct apus_participant *p, struct row *r, const struct apus_writer *w)
+{
+	struct apus_ctl_shm_use use;
+
+	apus_ctl_shm_use_of_pool(p, w, &use);
+	if (!use.slot_bytes)
+		return;
+	put(r, "writer.shm_bytes", use.bytes);
+	put(r, "writer.shm_slot_bytes", use.slot_bytes);
+	put(r, "writer.shm_slots", use.slots);
+	put(r, "writer.shm_slots_used", use.slots_used);
+}
+
+/* The row may be NULL. */
+static void put_match_memory(const struct apus_participant *p, struct row *r,
+			     const struct apus_guid *writer, const struct apus_guid *reader)
+{
+	struct apus_ctl_shm_use use;
+
+	if (!r)
+		return;
+	apus_ctl_shm_use_of_match(p, writer, reader, r->kind == APUS_STATS_MATCHED_READER, &use);
+	if (use.fallback)
+		put(r, "match.shm_fallback", (uint64_t)use.fallback);
+	if (use.bytes)
+		put(r, "match.shm_bytes", use.bytes);
+	if (!use.slots)
+		return;
+	put(r, "match.shm_slots", use.slots);
+	put(r, "match.shm_slots_used", use.slots_used);
+	put(r, "match.shm_waiting", use.waiting);
+}
+
 /* Under the worker's turn. */
 static void put_matched_readers(struct apus_participant *p, const struct apus_writer *w)
 {
@@ -612,6 +647,7 @@ static void put_matched_readers(struct apus_participant *p, const struct apus_wr
 			put_path(r, w->dp, s, brake && brake != s);
 		else if (s->demoted || s == brake)
 			put(r, "match.limit", APUS_DP_LIMIT_READER);
+		put_match_memory(p, r, &w->dp->config.guid, &s->guid);
 		r->flags = (s->demoted ? SILENT : 0) | behind_flag(w->dp, behind);
 	}
 }
@@ -623,9 +659,13 @@ static void put_matched_writers(struct apus_participant *p, const struct apus_re
 	const struct apus_ctl_match *m = NULL;
 
 	/* A raw reader does not track liveliness, so only the graph knows its writers. */
-	while (rd->dp->config.sink && (m = apus_ctl_graph_next_match(p->graph, rd->endpoint, m)))
-		begin_match(p, APUS_STATS_MATCHED_WRITER,
-			    &apus_ctl_graph_endpoint_at(p->graph, m->writer)->guid, rd->topic);
+	while (rd->dp->config.sink && (m = apus_ctl_graph_next_match(p->graph, rd->endpoint, m))) {
+		const struct apus_guid *writer =
+			&apus_ctl_graph_endpoint_at(p->graph, m->writer)->guid;
+
+		put_match_memory(p, begin_match(p, APUS_STATS_MATCHED_WRITER, writer, rd->topic),
+				 writer, &rd->dp->config.guid);
+	}
 	for (uint32_t i = 0; i < peers->capacity; i++) {
 		const struct apus_dp_peer *peer = &peers->peers[i];
 		struct row *r;
@@ -637,6 +677,7 @@ static void put_matched_writers(struct apus_participant *p, const struct apus_re
 			continue;
 		put(r, "match.alive", peer->lease.alive);
 		put(r, "match.losses", peer->lease.losses);
+		put_match_memory(p, r, &peer->guid, &rd->dp->config.guid);
 		r->flags = peer->lease.alive ? 0 : NOT_ALIVE;
 	}
 }
@@ -667,6 +708,7 @@ static void put_writer(struct apus_participant *p, struct apus_writer *w)
 	put(r, "status.deadline_missed",
 	    apus_dp_deadlines_missed(&w->dp->cache.deadlines, now, &last));
 	r->flags = behind_flag(w->dp, (apus_seq)behind);
+	put_pool(p, r, w);
 	put_matched_readers(p, w);
 	apus_dp_worker_end_turn(w->worker);
 	/* A reader that the writer has given up no longer counts as behind, and is still a problem. */
@@ -735,6 +777,8 @@ static void put_all(struct apus_participant *p, struct apus_mono now)
 	f->row_count = 0;
 	p->status->stats_unshown = 0;
 	r = begin_row(f, APUS_STATS_PARTICIPANT, &self, p->config.participant_name, 0);
+	if (apus_ctl_shm_count_ends(p) >= 0)
+		put(r, "shm.match_ends", (uint64_t)apus_ctl_shm_count_ends(p));
 	apus_visit_stats(p, put_participant_stat, f);
 	for (struct apus_writer *w = p->writers; w; w = w->next)
 		put_writer(p, w);
@@ -853,6 +897,11 @@ static bool read_head(int fd, struct apus_ctl_stats_file *head)
 
 int apus_stats_open(const char *path, struct apus_stats **stats_out)
 {
+	return apus_stats_open_within(path, ANSWER_NS, stats_out);
+}
+
+int apus_stats_open_within(const char *path, int64_t timeout_ns, struct apus_stats **stats_out)
+{
 	APUS_DEFER_CANCEL;
 	struct apus_ctl_stats_file head;
 	struct apus_stats *s;
@@ -861,10 +910,10 @@ int apus_stats_open(const char *path, struct apus_stats **stats_out)
 	bool is_socket;
 	int fd;
 
-	if (!path || !stats_out)
+	if (!path || !stats_out || timeout_ns < 1 || timeout_ns > 60 * APUS_NS_PER_SEC)
 		return APUS_EINVAL;
 	is_socket = stat(path, &st) == 0 && S_ISSOCK(st.st_mode);
-	fd = is_socket ? apus_ctl_stats_request(path, &peer)
+	fd = is_socket ? apus_ctl_stats_request(path, timeout_ns, &peer)
 		       : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
 		return is_socket ? fd : APUS_ENOENT;

@@ -22,7 +22,6 @@
 #include <unistd.h>
 
 #define DIRECTORY_BYTES 128
-#define ANSWER_MS       2000
 
 struct apus_ctl_stats_socket {
 	int listener;
@@ -143,12 +142,12 @@ void apus_ctl_stats_socket_poll(struct apus_participant *p, struct apus_mono now
 
 /* ---- the observer's side ---- */
 
-static int receive_snapshot(int fd)
+static int receive_snapshot(int fd, int64_t timeout_ns)
 {
 	struct apus_shm_message message;
 	int snapshot;
 
-	if (poll(&(struct pollfd){fd, POLLIN}, 1, ANSWER_MS) != 1)
+	if (poll(&(struct pollfd){fd, POLLIN}, 1, (int)(timeout_ns / APUS_NS_PER_MS) + 1) != 1)
 		return APUS_ETIMEDOUT;
 	if (apus_shm_receive(fd, &message) != 0 || message.fd_count == 0)
 		return APUS_ENOENT;
@@ -158,7 +157,7 @@ static int receive_snapshot(int fd)
 	return snapshot;
 }
 
-int apus_ctl_stats_request(const char *path, uint32_t *pid_out)
+int apus_ctl_stats_request(const char *path, int64_t timeout_ns, uint32_t *pid_out)
 {
 	const char *slash = strrchr(path, '/');
 	char directory[PATH_MAX];
@@ -172,7 +171,7 @@ int apus_ctl_stats_request(const char *path, uint32_t *pid_out)
 		return fd == APUS_EAGAIN ? APUS_ETIMEDOUT : APUS_ENOENT;
 	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)});
 	*pid_out = (uint32_t)peer.pid;
-	rc = receive_snapshot(fd);
+	rc = receive_snapshot(fd, timeout_ns);
 	close(fd);
 	return rc;
 }
@@ -208,4 +207,15 @@ int apus_stats_find(const char *directory, bool (*visit)(const char *path, uint3
 	}
 	free(entries);
 	return count;
+}
+
+int apus_stats_sweep_shm(const char *directory, bool removes_dead,
+			 void (*visit)(void *user, const char *name, bool is_alive), void *user,
+			 char *path_out, size_t path_bytes)
+{
+	APUS_DEFER_CANCEL;
+	const int rc =
+		apus_shm_group_directory(directory, APUS_SHM_ANY_GROUP, path_out, path_bytes);
+
+	return rc ? rc : apus_shm_sweep(path_out, removes_dead, visit, user);
 }

@@ -20,7 +20,7 @@ void apus_ctl_stats_socket_poll(struct apus_participant *p, struct apus_mono now
 
 /** Asks the participant at `path`. Returns the descriptor of its counters, APUS_ENOENT or
  *  APUS_ETIMEDOUT. *pid_out is its process as this PID namespace numbers it. */
-int apus_ctl_stats_request(const char *path, uint32_t *pid_out);
+int apus_ctl_stats_request(const char *path, int64_t timeout_ns, uint32_t *pid_out);
 
 /** stats.c: the present counters in a new memfd; negative on failure. Under the control lock. */
 int apus_ctl_stats_snapshot(struct apus_participant *p, struct apus_mono now);
