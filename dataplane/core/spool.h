@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Copies of datagrams that a worker has received and not yet interpreted; worker/replay.h says when.
+ * Copies of datagrams that a worker has received and not yet interpreted; worker/reorder.h says when.
  *
  * The spool has one list for unicast and one for multicast, each in the order of reception. Its memory
  * comes in chunks, and only the control thread allocates or frees them. All calls need the worker lock.

@@ -20,7 +20,7 @@ struct slot_arrays {
 
 static struct slot_arrays slot_arrays_of(struct apus_dp_cache *cache, uint32_t count)
 {
-	const uint32_t chunks = apus_dp_order_chunks(count), used = cache->slots_used;
+	const uint32_t chunks = apus_dp_chunks_needed(count), used = cache->slots_used;
 	const uint32_t loans = cache->limits.loaned_slots + 1;
 
 	return (struct slot_arrays){{
@@ -410,7 +410,7 @@ uint32_t apus_dp_cache_find_from(const struct apus_dp_cache *cache, apus_seq seq
 		return NONE;
 	if (cache->tail != NONE && cache->entries[cache->tail].seq <= seq)
 		return cache->entries[cache->tail].seq == seq ? cache->tail : NONE;
-	slot = apus_dp_order_find(&cache->order, cache->entries, seq);
+	slot = apus_dp_chunks_find(&cache->order, cache->entries, seq);
 	apus_invariant(slot == NONE || cache->entries[slot].seq >= seq);
 	return slot;
 }
@@ -458,8 +458,8 @@ uint32_t apus_dp_cache_add_repeat(struct apus_dp_cache *cache, uint32_t original
 				    .marked = true,
 				    .detached = true,
 				    .is_repeat = true};
-	e->position = apus_dp_order_add(&cache->order, cache->entries, seq, &(uint32_t){1});
-	*apus_dp_order_place(&cache->order, e->position) = slot;
+	e->position = apus_dp_chunks_add(&cache->order, cache->entries, seq, &(uint32_t){1});
+	*apus_dp_chunks_place(&cache->order, e->position) = slot;
 	if (from.expires)
 		apus_dp_cache_set_expiry(cache, slot, cache->expiries[original]);
 	cache->repeat_count++;
@@ -491,14 +491,14 @@ void apus_dp_cache_remove(struct apus_dp_cache *cache, uint32_t slot)
 {
 	const uint32_t position = cache->entries[slot].position;
 
-	apus_invariant(*apus_dp_order_place(&cache->order, position) == slot);
+	apus_invariant(*apus_dp_chunks_place(&cache->order, position) == slot);
 	if (slot == cache->head)
 		cache->head = slot == cache->tail ? NONE : apus_dp_cache_next(cache, slot);
 	if (slot == cache->tail)
 		cache->tail = NONE;
 	forget(cache, slot);
-	apus_dp_order_remove(&cache->order, cache->entries, position / APUS_DP_CHUNK_PLACES,
-			     UINT64_C(1) << position % APUS_DP_CHUNK_PLACES, 1);
+	apus_dp_chunks_remove(&cache->order, cache->entries, position / APUS_DP_CHUNK_PLACES,
+			      UINT64_C(1) << position % APUS_DP_CHUNK_PLACES, 1);
 }
 
 /* Removes samples that have left their instances, and starts to fetch their buffers for the next writes. */
@@ -511,13 +511,13 @@ static void remove_replaced(struct apus_dp_cache *cache, const uint32_t *slots, 
 
 		__builtin_prefetch(e->payload);
 		__builtin_prefetch(e->payload + e->payload_bytes - 1);
-		apus_dp_order_remove(&cache->order, entries, e->position / APUS_DP_CHUNK_PLACES,
-				     UINT64_C(1) << e->position % APUS_DP_CHUNK_PLACES, 1);
+		apus_dp_chunks_remove(&cache->order, entries, e->position / APUS_DP_CHUNK_PLACES,
+				      UINT64_C(1) << e->position % APUS_DP_CHUNK_PLACES, 1);
 	}
 	for (uint32_t i = count; i-- > 0;)
 		apus_dp_cache_abandon(cache, slots[i]);
 	cache->count -= count;
-	cache->head = apus_dp_order_next(&cache->order, 0);
+	cache->head = apus_dp_chunks_next(&cache->order, 0);
 }
 
 uint32_t apus_dp_cache_link(struct apus_dp_cache *cache, const uint32_t *slots,
@@ -564,7 +564,7 @@ void apus_dp_cache_link_extra(struct apus_dp_cache *cache, uint32_t slot)
 /* Removes the samples up to `seq` from the first chunk of the order. Returns how many. */
 static APUS_NOINLINE uint32_t remove_from_first_chunk(struct apus_dp_cache *cache, apus_seq seq)
 {
-	struct apus_dp_order *o = &cache->order;
+	struct apus_dp_chunks *o = &cache->order;
 	const uint32_t chunk = cache->entries[cache->head].position / APUS_DP_CHUNK_PLACES,
 		       *slots = o->slots[chunk - 1];
 	uint64_t left = o->chunks[chunk].live;
@@ -573,8 +573,8 @@ static APUS_NOINLINE uint32_t remove_from_first_chunk(struct apus_dp_cache *cach
 	for (; left && cache->entries[slots[__builtin_ctzll(left)]].seq <= seq;
 	     left &= left - 1, count++)
 		forget(cache, slots[__builtin_ctzll(left)]);
-	apus_dp_order_remove(o, cache->entries, chunk, ~left, count);
-	cache->head = apus_dp_order_next(o, 0);
+	apus_dp_chunks_remove(o, cache->entries, chunk, ~left, count);
+	cache->head = apus_dp_chunks_next(o, 0);
 	if (cache->head == NONE)
 		cache->tail = NONE;
 	return count;

@@ -4,7 +4,7 @@
  *
  * A slot is an entry with a payload buffer. It has one reference from whoever acquired it (later from
  * the history), and one from each shared-memory reader or device that uses its payload. The samples
- * of the history are ordered by sequence number (order.h), and form a list for each instance. An entry
+ * of the history are ordered by sequence number (chunks.h), and form a list for each instance. An entry
  * and an instance are one cache line each. A new sample gets the slot that was freed last.
  *
  * Declared limits are allocated at creation. Limits in `grows` are ceilings, and their memory follows
@@ -23,7 +23,7 @@
 #include "dataplane/core/marks.h"
 #include "dataplane/memory/pool.h"
 #include "dataplane/core/slice.h"
-#include "dataplane/whc/order.h"
+#include "dataplane/whc/chunks.h"
 
 #include <apus/participant.h>
 
@@ -99,7 +99,7 @@ static_assert(sizeof(struct apus_dp_cache_instance) == APUS_LINE_BYTES, "a line 
 struct apus_dp_cache {
 	struct apus_dp_entry *entries;
 	struct apus_dp_cache_instance *instances; /* the lines of `keys` */
-	struct apus_dp_order order;
+	struct apus_dp_chunks order;
 	uint32_t head; /* the lowest sequence number; APUS_SHM_NO_SLOT: empty */
 	uint32_t tail; /* the sample that was added last; APUS_SHM_NO_SLOT once that is removed */
 	uint32_t count;
@@ -299,9 +299,9 @@ static APUS_ALWAYS_INLINE void apus_dp_cache_append(struct apus_dp_cache *cache,
 	cache->tail = slots[count - 1];
 	cache->count += count;
 	while (count) {
-		uint32_t n = count, position = apus_dp_order_add(&cache->order, entries,
-								 entries[*slots].seq, &n);
-		uint32_t *place = apus_dp_order_place(&cache->order, position);
+		uint32_t n = count, position = apus_dp_chunks_add(&cache->order, entries,
+								  entries[*slots].seq, &n);
+		uint32_t *place = apus_dp_chunks_place(&cache->order, position);
 
 		for (count -= n; n; n--) {
 			struct apus_dp_entry *e = &entries[ *place++ = *slots++];
@@ -341,7 +341,7 @@ bool apus_dp_cache_remove_to(struct apus_dp_cache *cache, apus_seq seq);
 /** The next newer sample of the history, or APUS_SHM_NO_SLOT. */
 static inline uint32_t apus_dp_cache_next(const struct apus_dp_cache *cache, uint32_t slot)
 {
-	return apus_dp_order_next(&cache->order, cache->entries[slot].position);
+	return apus_dp_chunks_next(&cache->order, cache->entries[slot].position);
 }
 
 /** The lowest sequence number in the history, or `otherwise` if that is empty. */

@@ -25,7 +25,7 @@ static void check_chunks(const struct apus_dp_cache *c)
 				       (!r->next || e->seq < chunks[r->next].from));
 		}
 	}
-	apus_invariant(c->order.used <= apus_dp_order_chunks(c->slots_used));
+	apus_invariant(c->order.used <= apus_dp_chunks_needed(c->slots_used));
 }
 
 /* The samples rise from head to tail, and are those that the cache counts. */

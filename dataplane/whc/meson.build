@@ -2,5 +2,5 @@
 dataplane_sources += files(
   'cache.c',
   'check.c',
-  'order.c',
+  'chunks.c',
 )

@@ -7,7 +7,7 @@
 #include "dataplane/reader/internal.h"
 #include "dataplane/reader/lookup.h"
 #include "dataplane/flow/mirror.h"
-#include "dataplane/worker/replay.h"
+#include "dataplane/worker/reorder.h"
 #include "dataplane/worker/worker.h"
 #include "dataplane/writer/progress.h"
 #include "dataplane/writer/writer.h"
@@ -452,7 +452,7 @@ static bool overtakes(const struct context *c, const struct apus_dp_reader_state
 	return seq > window->next && apus_dp_window_skips(window, seq);
 }
 
-/* False if this pass leaves out the submessage or run at `offset`, or has to stop in front of it; see replay.h. */
+/* False if this pass leaves out the submessage or run at `offset`, or has to stop in front of it; see reorder.h. */
 static APUS_ALWAYS_INLINE bool is_due_at(struct context *c, struct subject subject, uint32_t offset)
 {
 	struct apus_dp_pass *pass = c->pass;
@@ -776,11 +776,11 @@ static APUS_NOINLINE uint32_t interpret_in_order(struct apus_dp_worker *w,
 						 struct apus_mono now)
 {
 	struct apus_dp_pass pass = {.serial = w->spool.next_serial,
-				    .may_wait = apus_dp_replay_may_wait(&w->spool, now)};
+				    .may_wait = apus_dp_reorder_may_wait(&w->spool, now)};
 	const uint32_t taken = w->spool.count ? 0 : interpret(w, rx, rest, rest_count, &pass, now);
 
 	if (w->spool.count || pass.waits_for)
-		apus_dp_replay_put_aside(w, rx, pass.offset, now);
+		apus_dp_reorder_put_aside(w, rx, pass.offset, now);
 	return taken;
 }
 
@@ -824,5 +824,5 @@ void apus_dp_worker_interpret_burst(struct apus_dp_worker *w, const struct apus_
 	w->rx_burst = next_burst(w, n, was_busy, largest,
 				 apus_counter_get(&w->counters.rx_submessages) - before);
 	if (APUS_UNLIKELY(w->spool.count))
-		(void)apus_dp_replay(w, n, now);
+		(void)apus_dp_reorder(w, n, now);
 }

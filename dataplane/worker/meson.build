@@ -7,7 +7,7 @@ dataplane_sources += files(
   'interpret.c',
   'plain.c',
   'poll.c',
-  'replay.c',
+  'reorder.c',
   'sleep.c',
   'sleeper.c',
   'spin.c',

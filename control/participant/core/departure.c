@@ -5,7 +5,7 @@
 #include "base/fresh.h"
 #include "dataplane/io/relay/relay.h"
 #include "dataplane/reader/reader.h"
-#include "dataplane/worker/replay.h"
+#include "dataplane/worker/reorder.h"
 
 #include <unistd.h>
 
@@ -91,7 +91,7 @@ static void collect(struct apus_dp_worker *w)
 	for (int bursts = 0, refills = 0; bursts < BURSTS_MAX; bursts++) {
 		const bool is_behind =
 			q->kind == APUS_DP_QUEUE_WORKER && apus_dp_relay_queue_is_behind(q);
-		const bool is_empty = !apus_dp_replay_collect(w, apus_mono_now());
+		const bool is_empty = !apus_dp_reorder_collect(w, apus_mono_now());
 
 		if (is_empty && (!(is_behind || q->is_fetching) || refills++ == REFILLS_MAX))
 			return;
@@ -110,10 +110,10 @@ static void settle_worker(struct apus_ctl_departures *d, struct apus_dp_worker *
 	apus_dp_worker_take_turn(w);
 	for (uint32_t i = 0; i < d->count; i++)
 		uses_network |=
-			apus_dp_replay_mark(w, &d->words[i].writer, d->words[i].last.reader);
+			apus_dp_reorder_mark(w, &d->words[i].writer, d->words[i].last.reader);
 	if (uses_network) {
 		collect(w);
-		apus_dp_replay_sift(w, apus_mono_now());
+		apus_dp_reorder_sift(w, apus_mono_now());
 		d->has_spools |= apus_dp_spool_trim(&w->spool);
 	}
 	for (uint32_t i = 0; i < d->count; i++)

@@ -7,7 +7,7 @@
  *
  * Discovery and user data come through different sockets, so a writer's samples may still wait in the
  * worker's queue then. The control thread delivers those, and leaves all other samples to the worker's
- * polls (dataplane/worker/replay.h). Likewise a participant's goodbye, which is multicast, may overtake
+ * polls (dataplane/worker/reorder.h). Likewise a participant's goodbye, which is multicast, may overtake
  * the disposals that name the last samples of its writers. The goodbye of an Apus peer therefore waits
  * until the control queue is empty. All calls need the participant's lock.
  */

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "control/policy/groups.h"
 #include "dataplane/reader/reader.h"
-#include "dataplane/worker/replay.h"
+#include "dataplane/worker/reorder.h"
 #include "wire/rtps/group_probe.h"
 
 #include <stdio.h>
@@ -82,7 +82,7 @@ static int keep_order(struct apus_dp_worker *worker)
 	int rc;
 
 	apus_dp_worker_take_turn(worker);
-	rc = apus_dp_replay_expect_groups(worker);
+	rc = apus_dp_reorder_expect_groups(worker);
 	apus_dp_worker_end_turn(worker);
 	return rc;
 }

@@ -7,7 +7,7 @@
 #include "base/shared/cancel.h"
 #include "base/shared/refusal.h"
 #include "control/participant/shm/internal.h"
-#include "dataplane/worker/replay.h"
+#include "dataplane/worker/reorder.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Interprets spooled datagrams in the order of their samples; see replay.h. */
-#include "dataplane/worker/replay.h"
+/* Interprets spooled datagrams in the order of their samples; see reorder.h. */
+#include "dataplane/worker/reorder.h"
 
 #include "dataplane/core/slice.h"
 #include "dataplane/reader/internal.h"
@@ -47,7 +47,7 @@ static bool attempt(struct apus_dp_worker *w, struct apus_dp_spooled *d, bool is
 		.offset = MAX(d->offset, d->sift_offset),
 		.serial = d->serial,
 		.is_sift = is_sift,
-		.may_wait = may_wait && apus_dp_replay_may_wait(&w->spool, now) &&
+		.may_wait = may_wait && apus_dp_reorder_may_wait(&w->spool, now) &&
 			    d->serial >= w->spool.lists[d->rx.socket_idx != 0].in_order_end};
 	apus_dp_worker_interpret(w, &d->rx, pass, now);
 	*(is_sift ? &d->sift_offset : &d->offset) = pass->waits_for ? pass->offset : 0;
@@ -107,8 +107,8 @@ static void put_aside(struct apus_dp_worker *w, const struct apus_dp_rx *rx, uin
 	d->offset = offset;
 }
 
-void apus_dp_replay_put_aside(struct apus_dp_worker *worker, const struct apus_dp_rx *rx,
-			      uint32_t offset, struct apus_mono now)
+void apus_dp_reorder_put_aside(struct apus_dp_worker *worker, const struct apus_dp_rx *rx,
+			       uint32_t offset, struct apus_mono now)
 {
 	put_aside(worker, rx, offset, 0, now);
 }
@@ -159,7 +159,7 @@ static bool read_other_route(struct apus_dp_worker *w, struct apus_mono now)
 	return bytes > 0;
 }
 
-int apus_dp_replay(struct apus_dp_worker *worker, int most, struct apus_mono now)
+int apus_dp_reorder(struct apus_dp_worker *worker, int most, struct apus_mono now)
 {
 	const struct apus_counter *submessages = &worker->counters.rx_submessages;
 	const uint64_t end = apus_counter_get(submessages) + APUS_DP_SLICE;
@@ -182,7 +182,7 @@ int apus_dp_replay(struct apus_dp_worker *worker, int most, struct apus_mono now
 /* ---- for the control thread ----------------------------------------------------------------- */
 
 /* A port keeps all datagrams of a queue in one ring, and so in their order. */
-int apus_dp_replay_expect_groups(struct apus_dp_worker *worker)
+int apus_dp_reorder_expect_groups(struct apus_dp_worker *worker)
 {
 	if (worker->config.queue->kind == APUS_DP_QUEUE_DPDK)
 		return 0;
@@ -191,8 +191,8 @@ int apus_dp_replay_expect_groups(struct apus_dp_worker *worker)
 	return worker->spool.has_groups ? 0 : APUS_ENOMEM;
 }
 
-bool apus_dp_replay_mark(struct apus_dp_worker *worker, const struct apus_guid *writer,
-			 struct apus_eid reader)
+bool apus_dp_reorder_mark(struct apus_dp_worker *worker, const struct apus_guid *writer,
+			  struct apus_eid reader)
 {
 	const struct apus_dp_reader *r = apus_dp_worker_reader(worker, reader);
 	uint32_t idx;
@@ -204,7 +204,7 @@ bool apus_dp_replay_mark(struct apus_dp_worker *worker, const struct apus_guid *
 	return true;
 }
 
-bool apus_dp_replay_collect(struct apus_dp_worker *worker, struct apus_mono now)
+bool apus_dp_reorder_collect(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	size_t bytes = fetch(worker, APUS_DP_UNICAST, queue_bytes(worker), now);
 
@@ -213,7 +213,7 @@ bool apus_dp_replay_collect(struct apus_dp_worker *worker, struct apus_mono now)
 	return bytes > 0;
 }
 
-void apus_dp_replay_sift(struct apus_dp_worker *worker, struct apus_mono now)
+void apus_dp_reorder_sift(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	struct apus_dp_spool *spool = &worker->spool;
 	struct apus_dp_spooled *next[2] = {spool->lists[0].first, spool->lists[1].first};

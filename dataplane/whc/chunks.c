@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Chunks of samples: their tree, their merging and the search; see order.h. */
+/* Chunks of samples: their tree, their merging and the search; see chunks.h. */
 #include "base/treap.h"
 #include "dataplane/whc/cache.h"
 
@@ -31,7 +31,7 @@ static uint64_t priority_of(void *chunks, uintptr_t chunk)
 static const struct apus_treap_ops tree = {child_of, is_after, priority_of},
 				   tree_at_end = {child_of, is_after_all, priority_of};
 
-static void erase(struct apus_dp_order *o, uint32_t chunk)
+static void erase(struct apus_dp_chunks *o, uint32_t chunk)
 {
 	struct apus_dp_chunk *all = o->chunks, *r = &all[chunk];
 
@@ -43,7 +43,7 @@ static void erase(struct apus_dp_order *o, uint32_t chunk)
 }
 
 /* Moves the samples of a chunk to the places of chunk `to` from `place` on. Returns the next place. */
-static uint32_t pack(struct apus_dp_order *o, struct apus_dp_entry *entries, uint32_t chunk,
+static uint32_t pack(struct apus_dp_chunks *o, struct apus_dp_entry *entries, uint32_t chunk,
 		     uint32_t to, uint32_t place)
 {
 	for (uint64_t left = o->chunks[chunk].live; left; left &= left - 1) {
@@ -56,7 +56,7 @@ static uint32_t pack(struct apus_dp_order *o, struct apus_dp_entry *entries, uin
 }
 
 /* Moves the samples of the next chunk into this one. */
-static APUS_NOINLINE void merge(struct apus_dp_order *o, struct apus_dp_entry *entries,
+static APUS_NOINLINE void merge(struct apus_dp_chunks *o, struct apus_dp_entry *entries,
 				uint32_t chunk)
 {
 	struct apus_dp_chunk *r = &o->chunks[chunk];
@@ -73,7 +73,7 @@ static APUS_NOINLINE void merge(struct apus_dp_order *o, struct apus_dp_entry *e
 	erase(o, r->next);
 }
 
-void apus_dp_order_shrink(struct apus_dp_order *o, struct apus_dp_entry *entries, uint32_t chunk)
+void apus_dp_chunks_shrink(struct apus_dp_chunks *o, struct apus_dp_entry *entries, uint32_t chunk)
 {
 	const struct apus_dp_chunk *all = o->chunks, *r = &all[chunk];
 
@@ -86,13 +86,13 @@ void apus_dp_order_shrink(struct apus_dp_order *o, struct apus_dp_entry *entries
 		merge(o, entries, chunk);
 }
 
-void apus_dp_order_open(struct apus_dp_order *o, struct apus_dp_entry *entries, apus_seq from)
+void apus_dp_chunks_open(struct apus_dp_chunks *o, struct apus_dp_entry *entries, apus_seq from)
 {
 	struct apus_dp_chunk *all = o->chunks;
 	uint32_t chunk;
 
 	if (o->end)
-		apus_dp_order_shrink(o, entries, all[0].prev);
+		apus_dp_chunks_shrink(o, entries, all[0].prev);
 	chunk = o->first_free ? o->first_free : ++o->used;
 	o->first_free = all[chunk].next;
 	all[chunk] = (struct apus_dp_chunk){.from = from, .prev = all[0].prev};
@@ -103,7 +103,7 @@ void apus_dp_order_open(struct apus_dp_order *o, struct apus_dp_entry *entries, 
 }
 
 /* The last chunk that begins at or in front of `seq`, or 0. */
-static uint32_t run_of(const struct apus_dp_order *o, apus_seq seq)
+static uint32_t run_of(const struct apus_dp_chunks *o, apus_seq seq)
 {
 	const struct apus_dp_chunk *all = o->chunks;
 	uint32_t chunk = 0;
@@ -117,8 +117,8 @@ static uint32_t run_of(const struct apus_dp_order *o, apus_seq seq)
 }
 
 /* Bisects the chunk. The first probe is the right place in a chunk of consecutive numbers. */
-uint32_t apus_dp_order_find(const struct apus_dp_order *o, const struct apus_dp_entry *entries,
-			    apus_seq seq)
+uint32_t apus_dp_chunks_find(const struct apus_dp_chunks *o, const struct apus_dp_entry *entries,
+			     apus_seq seq)
 {
 	const uint32_t chunk = run_of(o, seq);
 	uint32_t found = APUS_SHM_NO_SLOT;
@@ -138,5 +138,5 @@ uint32_t apus_dp_order_find(const struct apus_dp_order *o, const struct apus_dp_
 		left &= found == slot ? (UINT64_C(1) << place) - 1 : ~UINT64_C(1) << place;
 	}
 	return found != APUS_SHM_NO_SLOT ? found
-					 : apus_dp_order_next(o, chunk * PLACES + PLACES - 1);
+					 : apus_dp_chunks_next(o, chunk * PLACES + PLACES - 1);
 }

@@ -7,8 +7,8 @@
  * chunks that have become sparse are merged, so the number of chunks follows the samples that exist. The
  * chunks form a list for walking, and a search tree (a treap) for finding a sequence number.
  */
-#ifndef APUS_DATAPLANE_WHC_ORDER_H
-#define APUS_DATAPLANE_WHC_ORDER_H
+#ifndef APUS_DATAPLANE_WHC_CHUNKS_H
+#define APUS_DATAPLANE_WHC_CHUNKS_H
 
 #include "base/atomics.h"
 #include "base/guid.h"
@@ -31,7 +31,7 @@ struct apus_dp_chunk {
 };
 
 /** All zero, with zeroed arrays, is empty. A position is chunk * APUS_DP_CHUNK_PLACES + place. */
-struct apus_dp_order {
+struct apus_dp_chunks {
 	struct apus_dp_chunk *chunks;
 	uint32_t (*slots)[APUS_DP_CHUNK_PLACES]; /* by chunk - 1 */
 	uint32_t end;                            /* the position after the newest; 0: none yet */
@@ -40,26 +40,26 @@ struct apus_dp_order {
 };
 
 /** The most chunks that so many samples need, without chunk 0. */
-static inline uint32_t apus_dp_order_chunks(uint32_t samples)
+static inline uint32_t apus_dp_chunks_needed(uint32_t samples)
 {
 	return 2 * (samples / (APUS_DP_CHUNK_SPARSE + 1)) + 2;
 }
 
 /** The slow halves of the next two calls. */
-void apus_dp_order_open(struct apus_dp_order *o, struct apus_dp_entry *entries, apus_seq from);
-void apus_dp_order_shrink(struct apus_dp_order *o, struct apus_dp_entry *entries, uint32_t chunk);
+void apus_dp_chunks_open(struct apus_dp_chunks *o, struct apus_dp_entry *entries, apus_seq from);
+void apus_dp_chunks_shrink(struct apus_dp_chunks *o, struct apus_dp_entry *entries, uint32_t chunk);
 
 /** Takes places for up to *count samples, the first of which has the number `seq`. Returns the first position,
  *  and sets *count to the places taken. The caller fills them. Merging updates the positions in `entries`. */
-static APUS_ALWAYS_INLINE uint32_t apus_dp_order_add(struct apus_dp_order *o,
-						     struct apus_dp_entry *entries, apus_seq seq,
-						     uint32_t *count)
+static APUS_ALWAYS_INLINE uint32_t apus_dp_chunks_add(struct apus_dp_chunks *o,
+						      struct apus_dp_entry *entries, apus_seq seq,
+						      uint32_t *count)
 {
 	const uint32_t place = o->end % APUS_DP_CHUNK_PLACES;
 	struct apus_dp_chunk *r;
 
 	if (APUS_UNLIKELY(place == 0))
-		apus_dp_order_open(o, entries, seq);
+		apus_dp_chunks_open(o, entries, seq);
 	if (*count > APUS_DP_CHUNK_PLACES - place)
 		*count = APUS_DP_CHUNK_PLACES - place;
 	r = &o->chunks[o->end / APUS_DP_CHUNK_PLACES];
@@ -69,26 +69,26 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_order_add(struct apus_dp_order *o,
 	return o->end - *count;
 }
 
-static inline uint32_t *apus_dp_order_place(const struct apus_dp_order *o, uint32_t position)
+static inline uint32_t *apus_dp_chunks_place(const struct apus_dp_chunks *o, uint32_t position)
 {
 	return &o->slots[position / APUS_DP_CHUNK_PLACES - 1][position % APUS_DP_CHUNK_PLACES];
 }
 
 /** Removes the `count` samples of a chunk whose places are the bits of `mask`. */
-static APUS_ALWAYS_INLINE void apus_dp_order_remove(struct apus_dp_order *o,
-						    struct apus_dp_entry *entries, uint32_t chunk,
-						    uint64_t mask, uint32_t count)
+static APUS_ALWAYS_INLINE void apus_dp_chunks_remove(struct apus_dp_chunks *o,
+						     struct apus_dp_entry *entries, uint32_t chunk,
+						     uint64_t mask, uint32_t count)
 {
 	struct apus_dp_chunk *r = &o->chunks[chunk];
 
 	r->live &= ~mask;
 	r->count -= count;
 	if (r->count < APUS_DP_CHUNK_SPARSE && r->next)
-		apus_dp_order_shrink(o, entries, chunk);
+		apus_dp_chunks_shrink(o, entries, chunk);
 }
 
 /** The slot after a position, or APUS_SHM_NO_SLOT. Position 0 lies in front of all. */
-static inline uint32_t apus_dp_order_next(const struct apus_dp_order *o, uint32_t position)
+static inline uint32_t apus_dp_chunks_next(const struct apus_dp_chunks *o, uint32_t position)
 {
 	uint32_t chunk = position / APUS_DP_CHUNK_PLACES;
 	uint64_t live = o->chunks[chunk].live & ~UINT64_C(1) << position % APUS_DP_CHUNK_PLACES;
@@ -101,7 +101,7 @@ static inline uint32_t apus_dp_order_next(const struct apus_dp_order *o, uint32_
 }
 
 /** The oldest sample from `seq` on, or APUS_SHM_NO_SLOT. */
-uint32_t apus_dp_order_find(const struct apus_dp_order *o, const struct apus_dp_entry *entries,
-			    apus_seq seq);
+uint32_t apus_dp_chunks_find(const struct apus_dp_chunks *o, const struct apus_dp_entry *entries,
+			     apus_seq seq);
 
 #endif

@@ -14,8 +14,8 @@
  *
  * A worker empties its spool before it reads the queue again. All calls need the worker lock.
  */
-#ifndef APUS_DATAPLANE_WORKER_REPLAY_H
-#define APUS_DATAPLANE_WORKER_REPLAY_H
+#ifndef APUS_DATAPLANE_WORKER_REORDER_H
+#define APUS_DATAPLANE_WORKER_REORDER_H
 
 #include "dataplane/core/context.h"
 
@@ -30,28 +30,28 @@ struct apus_dp_pass {
 };
 
 /** True if a datagram that skips samples should wait for the other route. */
-static inline bool apus_dp_replay_may_wait(const struct apus_dp_spool *spool, struct apus_mono now)
+static inline bool apus_dp_reorder_may_wait(const struct apus_dp_spool *spool, struct apus_mono now)
 {
 	return spool->has_groups && !apus_mono_before(now, spool->paused_until);
 }
 
 /** Spools an unsealed datagram that is interpreted up to `offset`. A full spool first interprets older ones. */
-void apus_dp_replay_put_aside(struct apus_dp_worker *worker, const struct apus_dp_rx *rx,
-			      uint32_t offset, struct apus_mono now);
+void apus_dp_reorder_put_aside(struct apus_dp_worker *worker, const struct apus_dp_rx *rx,
+			       uint32_t offset, struct apus_mono now);
 /** Interprets a slice of up to `most` spooled datagrams, and returns how many. */
-int apus_dp_replay(struct apus_dp_worker *worker, int most, struct apus_mono now);
+int apus_dp_reorder(struct apus_dp_worker *worker, int most, struct apus_mono now);
 
 /* ---- for the control thread ---- */
 
 /** Prepares a worker for a best-effort reader in a multicast group. Returns 0 or APUS_ENOMEM. */
-int apus_dp_replay_expect_groups(struct apus_dp_worker *worker);
+int apus_dp_reorder_expect_groups(struct apus_dp_worker *worker);
 /** Marks a match for the next sift. Returns false if the worker has no such match on the network. */
-bool apus_dp_replay_mark(struct apus_dp_worker *worker, const struct apus_guid *writer,
-			 struct apus_eid reader);
+bool apus_dp_reorder_mark(struct apus_dp_worker *worker, const struct apus_guid *writer,
+			  struct apus_eid reader);
 /** Moves a burst of each route to the spool, which may allocate. Returns false if the queue was empty. */
-bool apus_dp_replay_collect(struct apus_dp_worker *worker, struct apus_mono now);
+bool apus_dp_reorder_collect(struct apus_dp_worker *worker, struct apus_mono now);
 /** Gives the marked matches their submessages from the spool. */
-void apus_dp_replay_sift(struct apus_dp_worker *worker, struct apus_mono now);
+void apus_dp_reorder_sift(struct apus_dp_worker *worker, struct apus_mono now);
 
 /* ---- interpret.c ---- */
 
