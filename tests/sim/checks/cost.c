@@ -275,6 +275,7 @@ static void check_memory(void)
 
 		allowed += ((workers - 1) * 512 + (paths - 1) * (workers + 1) * 5120) * KIB;
 		allowed += (workers + 1) * 384 * KIB; /* the tables of paths, likewise */
+		allowed += (workers + 1) * 32 * KIB;  /* their journals */
 	}
 	/* A node that meets a crowd reserves address space for bundling its discovery. */
 	allowed += scene.count[NODE] > 8 ? scene.count[NODE] * 640 * KIB : 0;
