@@ -5,6 +5,7 @@
  * A value is checked completely before it is stored. Files and the environment are in load.c.
  */
 #include "control/config/config.h"
+#include "control/config/dpdk_interfaces.h"
 #include "base/shared/units.h"
 
 #include "base/shared/cancel.h"
@@ -494,6 +495,8 @@ static int check_transport(const struct apus_ctl_config *c, struct apus_ctl_comp
 {
 	bool dpdk = c->transport == APUS_CTL_TRANSPORT_DPDK;
 	const char *idle = dpdk ? "socket." : "dpdk.";
+	struct apus_ctl_dpdk_interfaces named;
+	char text[256];
 	int rc;
 
 	for (size_t i = 0; i < apus_ctl_setting_count; i++)
@@ -510,6 +513,11 @@ static int check_transport(const struct apus_ctl_config *c, struct apus_ctl_comp
 	if (!c->dpdk_port[0])
 		return complain(to, "dpdk.port: is needed with transport = dpdk");
 	rc = check_port_address(c, "dpdk", c->dpdk_address, c->dpdk_ipv6, to);
+	if (rc == 0)
+		rc = apus_ctl_dpdk_interfaces_parse(c->dpdk_interfaces, text, sizeof(text),
+						    &named) == 0
+			     ? 0
+			     : complain(to, "%s", text);
 	return rc == 0 ? check_second_port(c, to) : rc;
 }
 

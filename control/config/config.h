@@ -145,6 +145,8 @@ struct apus_ctl_config {
 		char mac[APUS_CTL_TEXT_BYTES + 1], neighbours[APUS_CTL_TEXT_BYTES + 1];
 		uint32_t vlan;
 	} dpdk_second;
+	char dpdk_interfaces[APUS_CTL_TEXT_BYTES + 1]; /**< see dpdk_interfaces.h */
+	uint32_t dpdk_igmp_version;
 	int32_t dpdk_attached_slots; /**< -1 = as many as the device keeps */
 
 	char relay_name[APUS_CTL_TEXT_BYTES + 1];      /**< of a worker process */

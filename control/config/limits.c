@@ -204,7 +204,7 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	       "Queue pairs of the port. Worker i uses pair i modulo this number."),
 	NUMBER("dpdk.rx_descriptors", "", "0", "0…32768", 0, 32768, dpdk_rx_descriptors,
 	       "Frames in each receive ring, rounded up to a power of two. 0 uses 1024, or up to 4096 "
-	       "for AF_PACKET. Many AF_XDP queues get fewer."),
+	       "for AF_PACKET, and more for a large rx.buffers. Many AF_XDP queues get fewer."),
 	NUMBER("dpdk.mtu", "bytes", "0", "0…9000", 0, 9000, dpdk_mtu_bytes,
 	       "Largest IP packet. 0 uses the device's MTU, which is 1500 for most NICs under DPDK."),
 	TEXT("dpdk.mac", "", "MAC", APUS_CTL_KIND_TEXT, dpdk_mac,
@@ -255,6 +255,13 @@ const struct apus_ctl_setting apus_ctl_settings[] = {
 	     "dpdk.mac of the second port."),
 	TEXT("dpdk.second.neighbours", "", "IPv4=MAC,…", APUS_CTL_KIND_TEXT, dpdk_second.neighbours,
 	     "dpdk.neighbours of the second port."),
+	TEXT("dpdk.interfaces", "", "NAME KEY=VALUE …; up to 6", APUS_CTL_KIND_TEXT,
+	     dpdk_interfaces,
+	     "Further VLANs and ports for plain UDP, which DDS does not use. The keys are address, "
+	     "vlan, port, gateway and mac (docs/guides/feeds.md)."),
+	NUMBER("dpdk.igmp_version", "", "0", "0…3", 0, 3, dpdk_igmp_version,
+	       "Newest IGMP version that a port speaks; 1 and 2 also mean MLDv1. 0 follows the "
+	       "force_igmp_version and force_mld_version of the kernel's interface, if there is one."),
 
 	/* Security. */
 	TEXT("security.enclave", "", "path, or none", APUS_CTL_KIND_TEXT, security_enclave,

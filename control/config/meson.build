@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 control_sources += files(
   'config.c',
+  'dpdk_interfaces.c',
   'filter.c',
   'idle.c',
   'limits.c',

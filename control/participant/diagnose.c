@@ -102,11 +102,8 @@ static void check_used(struct diagnosis *d, const struct apus_dp_netif *n)
 	struct apus_dp_addr addr = apus_dp_netif_addr(n);
 	char text[INET6_ADDRSTRLEN];
 
-	find(d, n->name, "%s, MTU %u; used because %s%s", ip_text(&addr, text), n->mtu_bytes,
-	     why_used(d->p, n),
-	     apus_ctl_locators_allowed(apus_ctl_graph_policy(d->p->graph), &addr)
-		     ? ""
-		     : "; not announced because of the `addresses` settings");
+	find(d, n->name, "%s, MTU %u; used because %s", ip_text(&addr, text), n->mtu_bytes,
+	     why_used(d->p, n));
 }
 
 static const char *why_unused(const struct apus_participant *p, const struct apus_dp_link *link)
@@ -116,6 +113,9 @@ static const char *why_unused(const struct apus_participant *p, const struct apu
 	if (!link->has_address)
 		return p->config.ipv6 ? "it has no routable IPv6 address"
 				      : "it has no IPv4 address";
+	for (uint32_t i = 0; i < p->net->chosen_count; i++)
+		if (strcmp(p->net->chosen[i].name, link->name) == 0)
+			return "the `addresses` settings exclude it";
 	if (!is_automatic(p))
 		return "`interfaces` does not name it";
 	return link->is_loopback ? "other interfaces are up" : "there are too many";

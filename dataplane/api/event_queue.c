@@ -4,6 +4,7 @@
 #include "base/shared/cancel.h"
 #include "base/shared/refusal.h"
 #include "dataplane/api/entity.h"
+#include "dataplane/worker/plain.h"
 
 #include <sys/epoll.h>
 #include <unistd.h>
@@ -89,6 +90,8 @@ int apus_event_queue_take(struct apus_event_queue *queue, const struct apus_even
 	}
 	if (APUS_UNLIKELY(!apus_dp_slip_is_idle(&queue->slip, queue->record_count)))
 		apus_dp_events_slip(queue);
+	if (queue->port)
+		apus_dp_plain_fetch(queue);
 	now = apus_dp_events_fetch(queue);
 	if (!now.ns)
 		now = apus_quick_mono(&w->clock);
@@ -116,6 +119,8 @@ int apus_event_queue_take(struct apus_event_queue *queue, const struct apus_even
 
 bool apus_dp_events_are_ready(struct apus_event_queue *q)
 {
+	if (q->port && !apus_dp_events_are_there(q))
+		apus_dp_plain_fetch(q);
 	if (!apus_dp_events_are_there(q))
 		(void)apus_dp_events_fetch(q);
 	return apus_dp_events_are_there(q);

@@ -3,6 +3,7 @@
 #include "dataplane/io/bond.h"
 
 #include <apus/core.h>
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -16,9 +17,8 @@ struct bond {
 	struct side {
 		struct apus_dp_port *port;
 		struct apus_dp_netif netif;
-		uint32_t host_bits; /* of its address, behind the subnet's prefix */
-		bool has_gateway;
 	} sides[2];
+	struct apus_dp_subnet subnets[2];
 };
 
 struct bond_queue {
@@ -107,9 +107,9 @@ static void bond_release(struct apus_dp_queue *q, const struct apus_dp_rx *rx, i
 }
 
 /* A port's subnet is nearest, then what lies behind its gateway. The longer common prefix breaks a tie. */
-static uint32_t nearness(const struct side *s, const struct apus_dp_addr *to)
+static uint32_t nearness(const struct apus_dp_subnet *s, const struct apus_dp_addr *to)
 {
-	const struct apus_dp_addr own = apus_dp_netif_addr(&s->netif);
+	const struct apus_dp_addr own = s->own;
 	uint32_t idx = 0, bits = 128;
 
 	while (idx < sizeof(own.ip) && own.ip[idx] == to->ip[idx])
@@ -119,11 +119,18 @@ static uint32_t nearness(const struct side *s, const struct apus_dp_addr *to)
 	return bits + (bits + s->host_bits >= 128 ? 512u : s->has_gateway ? 256u : 0);
 }
 
+bool apus_dp_bond_is_second_nearer(const struct apus_dp_subnet subnets[2],
+				   const struct apus_dp_addr *to)
+{
+	return !apus_dp_addr_is_multicast(to) &&
+	       nearness(&subnets[1], to) > nearness(&subnets[0], to);
+}
+
 static int side_for(const struct bond_queue *b, const struct apus_dp_tx *tx)
 {
 	if (apus_dp_addr_is_multicast(&tx->to))
 		return b->side_of[tx->interface_idx > 0];
-	return nearness(&b->bond->sides[1], &tx->to) > nearness(&b->bond->sides[0], &tx->to);
+	return apus_dp_bond_is_second_nearer(b->bond->subnets, &tx->to);
 }
 
 static int bond_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
@@ -235,11 +242,6 @@ static bool bond_has_unsent(struct apus_dp_queue *q)
 	return false;
 }
 
-static uint64_t bond_overflows(struct apus_dp_queue *q)
-{
-	return apus_dp_queue_overflows(of(q)->below[0]) + apus_dp_queue_overflows(of(q)->below[1]);
-}
-
 static int bond_queue_open(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			   char *why, size_t why_bytes, struct apus_dp_queue **queue_out)
 {
@@ -251,7 +253,6 @@ static int bond_queue_open(struct apus_dp_port *port, const struct apus_dp_queue
 						     .join = bond_join,
 						     .leave = bond_leave,
 						     .fd = bond_fd,
-						     .overflows = bond_overflows,
 						     .set_interfaces = bond_set_interfaces,
 						     .close = bond_queue_close};
 	struct apus_dp_queue_config c = *config;
@@ -387,20 +388,32 @@ static const struct apus_dp_plugin bond_plugin = {
 	.port_lacks_zero_copy = bond_lacks_zero_copy,
 };
 
+struct apus_dp_subnet apus_dp_bond_subnet(const struct apus_dp_port_config *config)
+{
+	const bool is_v6 = !*config->address;
+	const char *text = is_v6 ? config->ipv6 : config->address, *slash = strchr(text, '/');
+	struct apus_dp_subnet s = {.has_gateway = *config->gateway};
+	char address[INET6_ADDRSTRLEN];
+
+	snprintf(address, sizeof(address), "%.*s", (int)strcspn(text, "/"), text);
+	if (!slash ||
+	    inet_pton(is_v6 ? AF_INET6 : AF_INET, address, s.own.ip + (is_v6 ? 0 : 12)) != 1)
+		return s;
+	s.own.family = is_v6 ? AF_INET6 : AF_INET;
+	s.host_bits = (is_v6 ? 128 : 32) - (uint32_t)strtoul(slash + 1, NULL, 10);
+	return s;
+}
+
 static int open_side(const struct apus_dp_plugin *plugin, struct apus_dp_port_config config,
 		     char *why, size_t why_bytes, struct side *s)
 {
 	const bool is_v6 = !*config.address;
 	int rc;
 
-	config.port_count = 2;
+	config.port_count = config.port_count > 2 ? config.port_count : 2;
 	rc = plugin->port_open(&config, why, why_bytes, &s->port);
 	if (rc != 0)
 		return rc;
-	s->has_gateway = *config.gateway;
-	s->host_bits =
-		(is_v6 ? 128 : 32) -
-		(uint32_t)strtoul(strchr(is_v6 ? config.ipv6 : config.address, '/') + 1, NULL, 10);
 	return plugin->port_netif(s->port, is_v6 ? AF_INET6 : AF_INET, &s->netif);
 }
 
@@ -418,6 +431,8 @@ int apus_dp_bond_open(const struct apus_dp_plugin **plugin,
 	if (!b)
 		return APUS_ENOMEM;
 	b->plugin = *plugin;
+	for (int k = 0; k < 2; k++)
+		b->subnets[k] = apus_dp_bond_subnet(&configs[k]);
 	rc = open_side(*plugin, configs[0], why, why_bytes, &b->sides[0]);
 	if (rc == 0 && (rc = open_side(*plugin, configs[1], text, sizeof(text), &b->sides[1])) != 0)
 		snprintf(why, why_bytes, "the second port (dpdk.second.*): %s", text);
@@ -447,4 +462,12 @@ int apus_dp_bond_interfaces(const struct apus_dp_plugin *plugin, struct apus_dp_
 		out[k].lacks_carrier = !bond_of(port)->plugin->port_has_carrier(s->port);
 	}
 	return 0;
+}
+
+struct apus_dp_port *apus_dp_bond_side(const struct apus_dp_plugin *plugin,
+				       struct apus_dp_port *port, int side)
+{
+	if (plugin == &bond_plugin)
+		return bond_of(port)->sides[side].port;
+	return side == 0 ? port : NULL;
 }

@@ -6,6 +6,7 @@ dataplane_sources += files(
   'netif.c',
   'netwatch.c',
   'plugin.c',
+  'route.c',
 )
 subdir('udp')
 subdir('relay')

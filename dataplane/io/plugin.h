@@ -12,15 +12,17 @@
 #ifndef APUS_DATAPLANE_IO_PLUGIN_H
 #define APUS_DATAPLANE_IO_PLUGIN_H
 
-#include "dataplane/io/transport.h"
+#include "dataplane/io/plain.h"
 
 #include <apus/log.h>
 #include <sched.h>
 
 /** Raised with every change of the structs below or of transport.h. */
-#define APUS_DP_PLUGIN_VERSION 19
+#define APUS_DP_PLUGIN_VERSION 21
 /** Most queues on one port. */
 #define APUS_DP_PORT_QUEUES_MAX 130
+/** Most VLANs of one port, its own included. */
+#define APUS_DP_PORT_LINKS_MAX 8
 /** Frames that one poll takes from a device; all may be for the same queue. */
 #define APUS_DP_PORT_BURST 32
 /** What the extended statistics of a NIC begin with. */
@@ -33,6 +35,12 @@
 /** Passes a line to the log of libapus. Any thread. Without `is_limited` it has no rate limit, and may
  *  wait briefly for room. */
 typedef void apus_dp_log_fn(enum apus_log_level level, bool is_limited, const char *text);
+
+/** A further VLAN of a port, on which it has other addresses. Only plain UDP uses it. */
+struct apus_dp_port_vlan {
+	uint32_t vlan;
+	const char *address, *gateway, *ipv6; /* as in the port's configuration */
+};
 
 /** How to open a port. Texts are never NULL; "" stands for the default. They are read during the call only. */
 struct apus_dp_port_config {
@@ -57,7 +65,11 @@ struct apus_dp_port_config {
 	uint32_t port_count;     /* ports like this one that the process will open; 0: one */
 	uint32_t queue_count;    /* queue pairs of the device, 1…16 */
 	uint32_t rx_descriptors; /* of each receive queue; 0: a default for the kind of device */
-	bool spares_host;        /* fail rather than take the kernel's traffic */
+	uint32_t rx_descriptors_least; /* raises that default; the first user of a port decides */
+	uint32_t igmp_version; /* 1…3; 0: what the kernel's interface is forced to, or 3 */
+	uint32_t vlan_count;   /* their links have the indices from 1 on */
+	struct apus_dp_port_vlan vlans[APUS_DP_PORT_LINKS_MAX - 1];
+	bool spares_host;    /* fail rather than take the kernel's traffic */
 	bool never_attaches; /* no queue will send without a copy; the first user of a port decides */
 	uint8_t timestamps;     /* enum apus_dp_timestamps; the first user of a port decides */
 	const cpu_set_t *cores; /* for its threads; NULL: those of the thread that loaded it */
@@ -99,6 +111,10 @@ struct apus_dp_plugin {
 	 *  APUS_EINVAL, APUS_EADDRINUSE, APUS_ELIMIT, APUS_ENOMEM, APUS_EIO. */
 	int (*queue_open)(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			  char *why, size_t why_bytes, struct apus_dp_queue **queue_out);
+	/** Opens a net for a worker's plain UDP ports. It has worker_idx and timestamps of the configuration, and
+	 *  rcvbuf_bytes is the default size of a queue. Errors as above. */
+	int (*plain_open)(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
+			  char *why, size_t why_bytes, struct apus_dp_plain_net **net_out);
 	/** Queues poll their port. For one that has none, this answers what has come: ARP, neighbour discovery, echoes.
 	 *  Bounded work, and never waits; any thread, also beside queues. */
 	void (*port_attend)(struct apus_dp_port *port);

@@ -246,11 +246,9 @@ struct apus_dp_queue_config {
 	bool is_patient;
 	/* Of a port: which worker polls the queue. That chooses the queue pair. */
 	uint32_t worker_idx;
-	struct apus_dp_addr source; /* its groups are joined for this sender only; family 0: any */
-	/* Of a port: the application empties the queue, at any pace (dpdk/plain.c). At least queue_length
-	 * datagrams can wait in it; 0: as many as the port can spare. */
-	bool is_plain;
-	uint32_t queue_length;
+	/* Of patient sockets: unicast is dropped if its route leads through another interface than these. That costs each
+	 * datagram a reading of the clock. Default false. */
+	bool keeps_to_interfaces;
 };
 
 /** What happened on a queue. Written under the turn, read by anybody. */
@@ -477,7 +475,7 @@ static inline int apus_dp_queue_fd(struct apus_dp_queue *q)
 	return q->ops->fd(q);
 }
 
-/** Datagrams that have found the queue's sockets, or a plain queue of a port, full. Any thread; makes system calls. */
+/** Datagrams that have found the queue's sockets full. Any thread; makes system calls. */
 static inline uint64_t apus_dp_queue_overflows(struct apus_dp_queue *q)
 {
 	return q->ops->overflows ? q->ops->overflows(q) : 0;

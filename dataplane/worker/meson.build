@@ -6,6 +6,7 @@ dataplane_sources += files(
   'fd.c',
   'interpret.c',
   'plain.c',
+  'plain_events.c',
   'poll.c',
   'reorder.c',
   'sleep.c',

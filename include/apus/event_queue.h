@@ -21,11 +21,13 @@ extern "C" {
 #endif
 
 struct apus_condition;
+struct apus_datagram; /* <apus/udp.h> */
 struct apus_event_queue;
 struct apus_replier; /* these four: <apus/request.h> */
 struct apus_requester;
 struct apus_request_id;
 struct apus_request_result;
+struct apus_udp;
 
 /** Later releases may add kinds, so ignore those that you do not know. */
 enum apus_event_kind {
@@ -40,6 +42,7 @@ enum apus_event_kind {
 	APUS_EVENT_REQUEST_FAILED = 8, /**< likewise */
 	APUS_EVENT_STORED =
 		9, /**< `seq` is what apus_writer_commit_point() returns, which may be an error */
+	APUS_EVENT_DATAGRAM = 10, /**< of a plain UDP port */
 };
 
 /** All that an event points to is valid until the queue's next take, even if its reader is deleted meanwhile. */
@@ -48,7 +51,7 @@ struct apus_event {
 	 *  writer's memory, as that of apus_sample_image() does. */
 	const void *value;
 	void *user;   /**< as given to apus_event_queue_add() */
-	void *source; /**< the reader, requester, replier or writer */
+	void *source; /**< the reader, requester, replier, writer or UDP port */
 	/** As in struct apus_sample_info. All zero for a loss that no single writer accounts for. */
 	struct apus_guid writer;
 	int64_t seq;               /**< of a sample, dispose or unregister; otherwise 0 */
@@ -65,6 +68,8 @@ struct apus_event {
 		const struct apus_request_id *request;
 		/** REPLY, REQUEST_FAILED: how the request has ended, with the caller's pointer. */
 		const struct apus_request_result *result;
+		/** DATAGRAM: as from apus_udp_receive(), so apus_datagram_group() applies. */
+		const struct apus_datagram *datagram;
 	};
 	uint32_t kind;     /**< enum apus_event_kind */
 	uint32_t reserved; /**< the library's */
@@ -108,6 +113,14 @@ APUS_API int apus_event_queue_add_replier(struct apus_event_queue *queue,
  *  may stand for several commits. It returns APUS_ENOENT if the writer is best-effort or below TRANSIENT. */
 APUS_API int apus_event_queue_add_writer(struct apus_event_queue *queue, struct apus_writer *writer,
 					 void *user);
+/**
+ * From now on a port of <apus/udp.h> delivers to the queue, until it is closed. What it has lent ends, and its receives
+ * fail. Its datagrams wait in the port until a take or wait fetches them, so queue_length and apus_udp_dropped() apply.
+ * The thread rule is that of apus_event_queue_add(). Returns 0, APUS_EEXIST (the port is in a queue), APUS_EINVAL (it is
+ * of another participant or worker) or APUS_ECLOSED.
+ */
+APUS_API int apus_event_queue_add_udp(struct apus_event_queue *queue, struct apus_udp *udp,
+				      void *user);
 
 /**
  * Ends the events of the previous take, and lends the next ones, oldest first. Returns their number, which may be 0,

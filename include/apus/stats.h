@@ -26,7 +26,9 @@ enum apus_stats_kind {
 	APUS_STATS_READER = 2,
 	APUS_STATS_MATCHED_READER = 3, /**< of the writer before it */
 	APUS_STATS_MATCHED_WRITER = 4, /**< of the reader before it */
-	APUS_STATS_RELAY = 5, /**< an I/O daemon (`apus worker`): the only row of its file */
+	APUS_STATS_RELAY = 5,     /**< an I/O daemon (`apus worker`): the only row of its file */
+	APUS_STATS_UDP_PORT = 6,  /**< of <apus/udp.h>; `matched` is the number of its groups */
+	APUS_STATS_UDP_GROUP = 7, /**< of the UDP port before it */
 };
 
 /** One participant, endpoint or match. Pointers are valid during the callback. */
@@ -34,7 +36,8 @@ struct apus_stats_row {
 	enum apus_stats_kind kind;
 	struct apus_guid guid; /**< of a match: the other side's */
 	const char *topic;     /**< of a participant or an I/O daemon: its name */
-	/** "" or what stands out: "behind", "not alive", "silent" (unresponsive), "full" (a reader
+	/** "" or what stands out: "behind", "not alive", "silent" (unresponsive; a group without a datagram),
+	 *  "full" (a reader
 	 *  that refuses samples). */
 	const char *problem;
 	uint32_t

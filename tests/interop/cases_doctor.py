@@ -67,6 +67,17 @@ def problems():
         expect(findings["multicast", "this host"]["fix"].startswith("iptables"), str(findings))
 
 
+@case("doctor/kernel-drops-feeds")
+def kernel_drops_feeds():
+    with Network() as net:
+        net.link("lan", LAN)
+        net.start(["sysctl", "-qw", "net.ipv4.conf.all.rp_filter=0", "net.ipv4.conf.lan.rp_filter=1",
+                   "net.ipv4.ipfrag_low_thresh=100000", "net.ipv4.ipfrag_high_thresh=262144"], "sysctl").wait(30, 0)
+        findings, _ = doctor(net, code=0)
+        expect("net/ipv4/conf/lan/rp_filter=0" in findings["kernel", "lan"]["fix"], str(findings))
+        expect("ipfrag_high_thresh=" in findings["kernel", "IPv4 fragments"]["fix"], str(findings))
+
+
 @case("doctor/old-kernel")
 def old_kernel():
     """Without UDP_SEGMENT and file seals, samples still flow, and the kernel is named as the reason."""

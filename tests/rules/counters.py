@@ -36,6 +36,7 @@ entries = re.findall(r'COUNTER\(\s*(\w+),\s*([\w.]+)[^",]*,\s*"([^"]+)"', info)
 shown = {(struct, field.split(".")[-1]) for struct, field, _ in entries}
 names = {name for _, _, name in entries}
 names |= set(re.findall(r'put\(r, "([^"]+)"', stats)) | {"stats.dropped"}
+names |= set(re.findall(r'{"([a-z_.]+)",', read("control/participant/status/udp.c")))
 names |= {"port." + name for name in re.findall(r"\bPORT\((\w+)\)", read("dataplane/io/dpdk/stats.c")) if name != "field"}
 names |= set(re.findall(r'stat_out->name = "([^"]+)"', read("dataplane/io/dpdk/stats.c")))
 names |= {"ip." + name for name in re.findall(r'= "([a-z]+\.[a-z_]+)"', read("dataplane/io/ip/control.c"))}

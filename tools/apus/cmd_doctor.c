@@ -80,6 +80,7 @@ static void check_running(finding_fn *print, struct values *v)
 		find_drops(s, print, v);
 	survey_free(all);
 	find_shared_cores(print, v);
+	find_kernel_drops(print, v);
 }
 
 static int run(const struct command *command, int argc, char **argv)
@@ -127,7 +128,8 @@ const struct command cmd_doctor = {
 	"buffers, whether multicast works, each peer's addresses and which answered, whether shared memory\n"
 	"is possible, and the host's tuning. Changes nothing. Run it as the user of your application.\n"
 	"Of running processes, it shows receive buffers that overflowed, and workers that share a core.\n"
-	"The exit code is 1 if there is a problem; running processes and the host's tuning do not count.\n",
+	"Of the kernel, it shows rp_filter and the memory for IP fragments, which can drop a feed. The exit\n"
+	"code is 1 if there is a problem; running processes, the kernel and the host's tuning do not count.\n",
 	options,
 	sizeof(options) / sizeof(options[0]),
 	run,

@@ -18,7 +18,9 @@ static void print_json(const struct subject *all, const struct subject *s,
 		       const struct survey_row *r)
 {
 	const struct apus_stats_row *row = &r->row;
-	const struct subject *peer = r->endpoint ? survey_owner(all, &row->guid) : NULL;
+	const struct subject *peer = r->endpoint && row->kind != APUS_STATS_UDP_GROUP
+					     ? survey_owner(all, &row->guid)
+					     : NULL;
 	char guid[GUID_TEXT_BYTES];
 
 	emit_begin(stdout);
@@ -49,11 +51,15 @@ static void print_text(const struct subject *all, const struct subject *s,
 
 	if (row->kind == APUS_STATS_RELAY)
 		printf("%s %s serves %u queues", row_kind(row), shown(row->topic), row->matched);
+	else if (row->kind == APUS_STATS_UDP_PORT)
+		printf("udp %s has %u groups", shown(row->topic), row->matched);
+	else if (row->kind == APUS_STATS_UDP_GROUP)
+		printf("group %s%s%s", shown(row->topic), *problem ? ", " : "", problem);
 	else
 		printf("%s %s %s matched %u%s%s", row_kind(row), guid_to_text(&row->guid, guid),
 		       shown(row->topic), row->matched, *problem ? ", " : "", problem);
 	s = r->endpoint ? survey_owner(all, &row->guid) : s;
-	if (s && (r->endpoint || row_is_head(row))) {
+	if (s && row->kind != APUS_STATS_UDP_GROUP && (r->endpoint || row_is_head(row))) {
 		fputs(", process", stdout);
 		print_process(s);
 	}

@@ -19,6 +19,8 @@ static uint64_t traffic_of(const struct apus_stats_row *row)
 {
 	if (row->kind == APUS_STATS_RELAY)
 		return row_value(row, "relay.in") + row_value(row, "relay.out");
+	if (row->kind == APUS_STATS_UDP_PORT)
+		return row_value(row, "udp.datagrams");
 	return row_value(row,
 			 row->kind == APUS_STATS_WRITER ? "writer.written" : "status.available");
 }
@@ -93,6 +95,21 @@ static void print_match(const struct subject *all, const struct apus_stats_row *
 	print_route(row);
 }
 
+static void print_arrivals(uint64_t datagrams, uint64_t dropped, uint64_t age_ms)
+{
+	printf("  %" PRIu64 " datagrams, %" PRIu64 " dropped", datagrams, dropped);
+	if (age_ms)
+		printf(", last %.1f s ago", (double)age_ms / 1e3);
+}
+
+static void print_group(const struct apus_stats_row *row)
+{
+	printf("       %s", shown(row->topic));
+	print_arrivals(row_value(row, "group.datagrams"), row_value(row, "group.dropped"),
+		       row_value(row, "group.last_arrival_ms"));
+	printf("%s%s\n", *row->problem ? "  " : "", row->problem);
+}
+
 static uint64_t path_value(const struct apus_stats_row *row, char path, const char *what)
 {
 	char name[32];
@@ -139,7 +156,10 @@ static void print_row(const struct subject *all, const struct subject *s,
 	if (r->has_rate)
 		snprintf(rate, sizeof(rate), "%.0f", r->per_second);
 	if (r->endpoint) {
-		print_match(all, row);
+		if (row->kind == APUS_STATS_UDP_GROUP)
+			print_group(row);
+		else
+			print_match(all, row);
 		return;
 	}
 	if (row->kind == APUS_STATS_PARTICIPANT)
@@ -150,6 +170,10 @@ static void print_row(const struct subject *all, const struct subject *s,
 		       rate);
 	if (row_is_head(row))
 		print_process(s);
+	else if (row->kind == APUS_STATS_UDP_PORT)
+		print_arrivals(row_value(row, "udp.datagrams"),
+			       row_value(row, "udp.dropped") + row_value(row, "udp.missed"),
+			       row_value(row, "udp.last_arrival_ms"));
 	else
 		printf(" %7" PRIu64 " %7" PRIu64 " %6" PRIu64 " %6" PRIu64 " %4" PRIu64 " %s",
 		       row_value(row, writer ? "status.behind" : "status.waiting"),
@@ -170,7 +194,7 @@ static int topic_width(const struct subject *all)
 
 	for (const struct subject *s = all; s; s = s->next)
 		for (const struct survey_row *r = s->rows; r; r = r->next)
-			if (!row_is_head(&r->row) && strlen(r->row.topic) > width)
+			if (!row_is_head(&r->row) && !r->endpoint && strlen(r->row.topic) > width)
 				width = strlen(r->row.topic);
 	return width < 48 ? (int)width : 48;
 }
@@ -248,8 +272,9 @@ const struct command cmd_top = {
 	"stats.directory, give the same value in APUS_STATS_DIRECTORY.\n"
 	"It shows only Apus participants. For other vendors' topics, use apus sub --rate.\n\n"
 	"Columns; lost, reject and missed are totals since the endpoint was created:\n"
-	"  of         matches; for an I/O daemon, queues\n"
-	"  samples/s  the rate since the last update, or - if unknown; for an I/O daemon, datagrams\n"
+	"  of         matches; for a UDP port, groups; for an I/O daemon, queues\n"
+	"  samples/s  the rate since the last update, or - if unknown; for a UDP port or an I/O daemon,\n"
+	"             datagrams\n"
 	"  waiting    samples in a reader's history; a writer's unacknowledged samples\n"
 	"  lost       samples that a reader has lost; samples that a writer has sent again\n"
 	"  reject     samples that a reader has refused; writes that found the history full\n"

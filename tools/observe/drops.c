@@ -2,6 +2,7 @@
 /* Tells this host's overflow from loss in the network; see findings.h. */
 #include <inttypes.h>
 
+#include "toolkit/common/display.h"
 #include "tools/observe/findings.h"
 
 static const struct {
@@ -15,6 +16,34 @@ static const struct {
 	 "raise dpdk.rx_descriptors, or set worker.idle = poll"},
 	{"port.rx_overflow", "a worker's queue on the port", "raise rx.buffers"},
 };
+
+/* Returns true if a plain UDP port has dropped datagrams. */
+static bool find_udp_drops(const struct subject *subject, const char *name, finding_fn *visit,
+			   void *user)
+{
+	bool has_drops = false;
+	char text[400];
+
+	for (const struct survey_row *r = subject->rows; r; r = r->next) {
+		const uint64_t dropped = row_value(&r->row, "udp.dropped"),
+			       missed = row_value(&r->row, "udp.missed");
+
+		if (dropped + missed == 0)
+			continue;
+		snprintf(text, sizeof(text),
+			 "overflow on this host: %" PRIu64 " packets found %s UDP port %s full",
+			 dropped ? dropped : missed,
+			 dropped ? "the queue of" : "the NIC's ring for", shown(r->row.topic));
+		visit(
+			&(struct apus_finding){
+				"drops", name, text,
+				dropped ? "raise the port's queue_length, or receive more often"
+					: "raise dpdk.rx_descriptors, or receive more often"},
+			user);
+		has_drops = true;
+	}
+	return has_drops;
+}
 
 static bool has_reader_with(const struct subject *subject, const char *counter)
 {
@@ -43,7 +72,7 @@ void find_drops(const struct subject *subject, finding_fn *visit, void *user)
 		finding.fix = places[i].fix;
 		visit(&finding, user);
 	}
-	if (finding.fix)
+	if (find_udp_drops(subject, name, visit, user) || finding.fix)
 		return;
 	if (has_reader_with(subject, "reader.lost.on_the_way"))
 		finding.text =

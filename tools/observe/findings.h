@@ -14,5 +14,7 @@ void find_drops(const struct subject *subject, finding_fn *visit, void *user);
 
 /** Finds the polling threads of Apus to whose core another thread is pinned. Takes 0.1 s. */
 void find_shared_cores(finding_fn *visit, void *user);
+/** Visits the kernel's rp_filter and its memory for fragments, which drop datagrams that no socket counts. */
+void find_kernel_drops(finding_fn *visit, void *user);
 
 #endif

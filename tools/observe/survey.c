@@ -62,7 +62,8 @@ static bool copy_row(const struct apus_stats_row *row, void *user)
 		stats[i] = (struct apus_stat){text, row->stats[i].value};
 		text = stpcpy(text, row->stats[i].name) + 1;
 	}
-	if (row->kind == APUS_STATS_MATCHED_READER || row->kind == APUS_STATS_MATCHED_WRITER)
+	if (row->kind == APUS_STATS_MATCHED_READER || row->kind == APUS_STATS_MATCHED_WRITER ||
+	    row->kind == APUS_STATS_UDP_GROUP)
 		copy->endpoint = c->endpoint;
 	else
 		c->endpoint = copy;
@@ -262,8 +263,8 @@ int survey_scope_init(struct survey_scope *scope, char **paths, int path_count)
 
 const char *row_kind(const struct apus_stats_row *row)
 {
-	static const char *const kinds[] = {"participant",    "writer",         "reader",
-					    "matched_reader", "matched_writer", "worker"};
+	static const char *const kinds[] = {"participant",    "writer", "reader", "matched_reader",
+					    "matched_writer", "worker", "udp",    "group"};
 
 	return kinds[row->kind];
 }

@@ -14,7 +14,7 @@
 struct survey_row {
 	struct survey_row *next;
 	struct apus_stats_row row;
-	const struct survey_row *endpoint; /**< of a match; else NULL */
+	const struct survey_row *endpoint; /**< of a match, or the port of a group; else NULL */
 	double per_second;                 /**< `apus top` keeps its rate here, */
 	bool has_rate;                     /**< once two looks have given one */
 };

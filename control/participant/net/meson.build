@@ -2,6 +2,7 @@
 control_sources += files(
   'backlog.c',
   'bundle.c',
+  'devices.c',
   'host_groups.c',
   'introduction.c',
   'membership.c',
@@ -10,6 +11,7 @@ control_sources += files(
   'net.c',
   'paths.c',
   'peers.c',
+  'plain.c',
   'port.c',
   'probe.c',
   'race.c',

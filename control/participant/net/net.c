@@ -9,8 +9,8 @@
  */
 #include "control/participant/net/feeds.h"
 #include "control/participant/net/net.h"
+#include "control/participant/net/plain.h"
 #include "control/participant/shm/shm.h"
-#include "dataplane/worker/plain.h"
 #include "wire/rtps/quirks.h"
 
 #include <errno.h>
@@ -57,6 +57,46 @@ void apus_ctl_domain_policy(const struct apus_participant *p,
 	policy->deny = p->config.deny;
 }
 
+bool apus_ctl_domain_allows(const struct apus_participant *p, const struct apus_dp_addr *addr)
+{
+	struct apus_ctl_locator_policy policy;
+
+	apus_ctl_domain_policy(p, &policy);
+	return apus_ctl_locators_allowed(&policy, addr);
+}
+
+bool apus_ctl_domain_excludes_networks(const struct apus_participant *p)
+{
+	return !p->net->bind_home &&
+	       (!is_automatic(p) || p->config.allow.count || p->config.deny.count);
+}
+
+/* Notes the interfaces that the settings choose, and leaves in `found` those that `addresses` allows for DDS.
+ * Returns their number. devices.c does that for DPDK. */
+static size_t choose(struct apus_participant *p, struct apus_dp_netif *found, size_t count)
+{
+	size_t kept = 0;
+
+	if (count == 0 || p->net->port)
+		return count;
+	memcpy(p->net->chosen, found, count * sizeof(*found));
+	p->net->chosen_count = (uint32_t)count;
+	for (size_t i = 0; i < count; i++) {
+		const struct apus_dp_addr own = apus_dp_netif_addr(&found[i]);
+
+		if (apus_ctl_domain_allows(p, &own))
+			memmove(&found[kept++], &found[i], sizeof(*found));
+	}
+	return kept;
+}
+
+static int look_up_loopback(const struct apus_participant *p, char *why, size_t why_bytes,
+			    struct apus_dp_netif *found, size_t *count_out)
+{
+	return apus_dp_netif_lookup_family(apus_ctl_domain_family(p), "lo", why, why_bytes, 1,
+					   found, count_out);
+}
+
 int apus_ctl_domain_open_net(struct apus_participant *p, char *why, size_t why_bytes)
 {
 	struct apus_dp_netif found[APUS_DP_NETIF_MAX];
@@ -66,20 +106,22 @@ int apus_ctl_domain_open_net(struct apus_participant *p, char *why, size_t why_b
 
 	/* Watched first, so that no change falls between; those of a worker process it watches itself. */
 	if (p->config.transport == APUS_CTL_TRANSPORT_DPDK)
-		rc = apus_ctl_domain_open_port(p, why, why_bytes);
+		rc = apus_ctl_devices_open(p, why, why_bytes);
 	else if (p->config.transport != APUS_CTL_TRANSPORT_WORKER)
 		p->netwatch_fd = apus_dp_netwatch_open();
 	if (rc == 0)
 		rc = apus_ctl_domain_lookup(p, why, why_bytes, found, &count);
 	/* Until a named interface appears, the participant reaches its own host only. */
 	if (rc == 0 && count == 0)
-		rc = apus_dp_netif_lookup_family(apus_ctl_domain_family(p), "lo", why, why_bytes, 1,
-						 found, &count);
+		rc = look_up_loopback(p, why, why_bytes, found, &count);
+	if (rc == 0 && (count = choose(p, found, count)) == 0)
+		rc = look_up_loopback(p, why, why_bytes, found, &count);
 	if (rc != 0)
 		return rc;
 	take_interfaces(p, found, count);
-	p->net->bind_home =
-		p->net->loopback_only && !is_automatic(p) && !p->net->unused.absent_count;
+	p->net->bind_home = p->net->loopback_only &&
+			    apus_dp_netif_all_loopback(p->net->chosen, p->net->chosen_count) &&
+			    !is_automatic(p) && !p->net->unused.absent_count;
 	if (p->net->unused.absent_count)
 		return 0; /* the address that is allowed may be of that interface */
 	apus_ctl_domain_policy(p, &policy);
@@ -188,9 +230,6 @@ static void tell_queue(struct apus_participant *p, struct apus_dp_worker *w)
 	apus_dp_out_flush(&w->out);
 	apus_dp_out_interface(&w->out, -1); /* paths.c chooses again */
 	apus_dp_queue_set_interfaces(w->config.queue, p->interfaces, (uint32_t)p->interface_count);
-	for (const struct apus_udp *udp = w->plain_ports; udp; udp = udp->next)
-		apus_dp_queue_set_interfaces(udp->queue, p->interfaces,
-					     (uint32_t)p->interface_count);
 	apus_dp_worker_end_turn(w);
 }
 
@@ -244,11 +283,15 @@ void apus_ctl_domain_follow_net(struct apus_participant *p)
 	struct apus_mono now = apus_mono_now();
 	size_t count;
 
+	apus_ctl_devices_attend(p);
 	if (!apus_ctl_domain_net_changed(p))
 		return;
 	memset(found, 0, sizeof(found));
+	count = apus_ctl_domain_lookup(p, NULL, 0, found, &count) == 0 ? choose(p, found, count)
+								       : 0;
+	apus_ctl_plain_follow(p);
 	/* If all named interfaces are gone for now, their addresses stay announced. */
-	if (apus_ctl_domain_lookup(p, NULL, 0, found, &count) != 0 || count == 0)
+	if (count == 0)
 		return;
 	/* A link that was down and is up again looks the same, but what was sent meanwhile is lost: others
 	 * are told again, though not more often than at the start. */

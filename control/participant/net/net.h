@@ -23,6 +23,10 @@ struct apus_ctl_net {
 	struct apus_counter address_changes;
 	const struct apus_dp_plugin *plugin; /* NULL: the kernel's interfaces are used */
 	struct apus_dp_port *port;
+	struct apus_ctl_devices *devices; /* plain.h; NULL without DPDK */
+	/* The kernel's interfaces that `interfaces` chooses. DDS has those that `addresses` allows. */
+	struct apus_dp_netif chosen[APUS_DP_NETIF_MAX];
+	uint32_t chosen_count;
 	struct apus_mono carrier_due; /* the next check of two DPDK ports; 0: there are none */
 	struct apus_dp_ports ports;
 	uint32_t participant_idx;
@@ -49,6 +53,10 @@ int apus_ctl_domain_open_net(struct apus_participant *p, char *why, size_t why_b
 /** What can be reached at present, and may be. */
 void apus_ctl_domain_policy(const struct apus_participant *p,
 			    struct apus_ctl_locator_policy *policy_out);
+/** True if the `addresses` settings allow DDS this address. */
+bool apus_ctl_domain_allows(const struct apus_participant *p, const struct apus_dp_addr *addr);
+/** True if the settings may keep DDS off an interface through which its sockets could send. */
+bool apus_ctl_domain_excludes_networks(const struct apus_participant *p);
 /** Fills p->self from what is configured and where we are reachable now. */
 void apus_ctl_domain_make_self(struct apus_participant *p);
 /** Follows what has become of the interfaces, if anything. Under lock, no turn held. */
@@ -82,10 +90,11 @@ void apus_ctl_domain_warn_of_interfaces(struct apus_dp_netif_unused *known,
 
 /** What a port is opened with. Its texts are those of `config`. */
 struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_config *config);
-/** Opens the interface that the configuration names. Errors of apus_dp_plugin_load() and port_open(). */
-int apus_ctl_domain_open_port(struct apus_participant *p, char *why, size_t why_bytes);
-/** After all its queues are closed. Without a port: nothing. */
+/** Closes the participant's DPDK ports, if it has any. */
 void apus_ctl_domain_close_port(struct apus_participant *p);
+/** Makes `first` the configuration of dpdk.second.port. */
+struct apus_dp_port_config apus_ctl_domain_second_config(const struct apus_ctl_config *config,
+							 struct apus_dp_port_config first);
 /** Chooses a participant index whose UDP ports are free on the port, and keeps them; no socket is bound. */
 int apus_ctl_domain_claim_on_port(struct apus_participant *p, char *why, size_t why_bytes,
 				  struct apus_dp_port_claim *claim_out);
@@ -98,6 +107,11 @@ int apus_ctl_domain_open_queue(struct apus_participant *p, const struct apus_dp_
 int apus_ctl_port_open(const struct apus_ctl_config *config,
 		       const struct apus_dp_port_config *first, char *why, size_t why_bytes,
 		       const struct apus_dp_plugin **plugin_out, struct apus_dp_port **port_out);
+/** The same with both configurations given. The second may name no device. */
+int apus_ctl_port_open_both(const struct apus_ctl_config *config,
+			    const struct apus_dp_port_config both[2], char *why, size_t why_bytes,
+			    const struct apus_dp_plugin **plugin_out,
+			    struct apus_dp_port **port_out);
 
 /* ---- peers.c ---- */
 

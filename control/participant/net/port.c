@@ -51,6 +51,7 @@ struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_con
 		.poll_period_ns = c->dpdk_poll_period_ns,
 		.queue_count = c->dpdk_queues,
 		.rx_descriptors = c->dpdk_rx_descriptors,
+		.igmp_version = c->dpdk_igmp_version,
 		.never_attaches = never_attaches(c),
 		.timestamps = (uint8_t)c->rx_timestamps,
 		.log = log_for_port,
@@ -59,20 +60,26 @@ struct apus_dp_port_config apus_ctl_domain_port_config(const struct apus_ctl_con
 	};
 }
 
-int apus_ctl_port_open(const struct apus_ctl_config *c, const struct apus_dp_port_config *first,
-		       char *why, size_t why_bytes, const struct apus_dp_plugin **plugin_out,
-		       struct apus_dp_port **port_out)
+struct apus_dp_port_config apus_ctl_domain_second_config(const struct apus_ctl_config *c,
+							 struct apus_dp_port_config config)
 {
-	struct apus_dp_port_config both[2] = {*first, *first};
+	config.device = c->dpdk_second.port;
+	config.address = c->dpdk_second.address;
+	config.gateway = c->dpdk_second.gateway;
+	config.ipv6 = c->dpdk_second.ipv6;
+	config.mac = c->dpdk_second.mac;
+	config.neighbours = c->dpdk_second.neighbours;
+	config.vlan = c->dpdk_second.vlan;
+	return config;
+}
+
+int apus_ctl_port_open_both(const struct apus_ctl_config *c,
+			    const struct apus_dp_port_config both[2], char *why, size_t why_bytes,
+			    const struct apus_dp_plugin **plugin_out,
+			    struct apus_dp_port **port_out)
+{
 	int rc = apus_dp_plugin_load(c->dpdk_library, why, why_bytes, plugin_out);
 
-	both[1].device = c->dpdk_second.port;
-	both[1].address = c->dpdk_second.address;
-	both[1].gateway = c->dpdk_second.gateway;
-	both[1].ipv6 = c->dpdk_second.ipv6;
-	both[1].mac = c->dpdk_second.mac;
-	both[1].neighbours = c->dpdk_second.neighbours;
-	both[1].vlan = c->dpdk_second.vlan;
 	if (rc == 0)
 		rc = apus_dp_bond_open(plugin_out, both, why, why_bytes, port_out);
 	if (rc == 0 && (*plugin_out)->port_lacks_zero_copy(*port_out))
@@ -81,19 +88,14 @@ int apus_ctl_port_open(const struct apus_ctl_config *c, const struct apus_dp_por
 	return rc;
 }
 
-int apus_ctl_domain_open_port(struct apus_participant *p, char *why, size_t why_bytes)
+int apus_ctl_port_open(const struct apus_ctl_config *c, const struct apus_dp_port_config *first,
+		       char *why, size_t why_bytes, const struct apus_dp_plugin **plugin_out,
+		       struct apus_dp_port **port_out)
 {
-	const struct apus_dp_port_config config = apus_ctl_domain_port_config(&p->config);
+	const struct apus_dp_port_config both[2] = {*first,
+						    apus_ctl_domain_second_config(c, *first)};
 
-	return apus_ctl_port_open(&p->config, &config, why, why_bytes, &p->net->plugin,
-				  &p->net->port);
-}
-
-void apus_ctl_domain_close_port(struct apus_participant *p)
-{
-	if (p->net->port)
-		p->net->plugin->port_close(p->net->port);
-	p->net->port = NULL;
+	return apus_ctl_port_open_both(c, both, why, why_bytes, plugin_out, port_out);
 }
 
 int apus_ctl_domain_claim_on_port(struct apus_participant *p, char *why, size_t why_bytes,
@@ -134,6 +136,7 @@ void apus_ctl_domain_queue_config(const struct apus_participant *p, struct apus_
 	};
 
 	apus_dp_queue_config_default(q);
+	q->keeps_to_interfaces = apus_ctl_domain_excludes_networks(p);
 	q->kind = kinds[p->config.transport];
 	memcpy(q->interfaces, p->interfaces, p->interface_count * sizeof(q->interfaces[0]));
 	q->interface_count = (uint32_t)p->interface_count;

@@ -6,5 +6,6 @@ control_sources += files(
   'routes.c',
   'stats.c',
   'stats_socket.c',
+  'udp.c',
   'wait.c',
 )

@@ -16,6 +16,7 @@
 #include "control/participant/shm/shm.h"
 #include "control/participant/status/status.h"
 #include "control/participant/status/stats_socket.h"
+#include "control/participant/status/udp.h"
 
 #include "dataplane/api/observe.h"
 
@@ -451,7 +452,7 @@ static uint32_t count_rows(const struct apus_participant *p, uint64_t *matches_o
 		own_rows += !e->is_builtin;
 		*matches_out += e->is_builtin ? 0 : e->match_count;
 	}
-	return own_rows;
+	return own_rows + apus_ctl_udp_count(p, matches_out);
 }
 
 /* Makes room for the rows of this update, and returns how many of them matches may have. */
@@ -754,6 +755,21 @@ static void put_reader(struct apus_participant *p, struct apus_reader *rd)
 	apus_dp_worker_end_turn(rd->worker);
 }
 
+/* Groups share the places of matches. */
+static void put_udp(struct apus_participant *p, const struct apus_stats_row *row)
+{
+	struct row *r = row->kind == APUS_STATS_UDP_GROUP
+				? begin_match(p, row->kind, &row->guid, row->topic)
+				: begin_row(p->status->stats, row->kind, &row->guid, row->topic,
+					    row->matched);
+
+	if (!r)
+		return;
+	for (uint32_t i = 0; i < row->stat_count; i++)
+		put_stat(&row->stats[i], r);
+	r->flags = *row->problem ? SILENT : 0;
+}
+
 /* The first row keeps places for the two counters that put_all() adds, and for put()'s own. */
 static void put_participant_stat(const struct apus_stat *stat, void *user)
 {
@@ -784,6 +800,7 @@ static void put_all(struct apus_participant *p, struct apus_mono now)
 		put_writer(p, w);
 	for (struct apus_reader *rd = p->readers; rd; rd = rd->next)
 		put_reader(p, rd);
+	apus_ctl_udp_visit(p, put_udp);
 	for (uint32_t i = 1; i < f->row_count; i++)
 		r->matched += f->rows[i].kind <= APUS_STATS_READER ? f->rows[i].matched : 0;
 	put(r, "stats.unshown_matches", p->status->stats_unshown);
@@ -1033,8 +1050,8 @@ static bool show(const struct row *r, uint32_t rows,
 	struct apus_stat stats[PARTICIPANT_ROWS * ROW_STATS];
 	struct row copy[PARTICIPANT_ROWS] = {*r};
 	struct apus_stats_row out = {
-		.kind = copy->kind <= APUS_STATS_RELAY ? (enum apus_stats_kind)copy->kind
-						       : APUS_STATS_PARTICIPANT,
+		.kind = copy->kind <= APUS_STATS_UDP_GROUP ? (enum apus_stats_kind)copy->kind
+							   : APUS_STATS_PARTICIPANT,
 		.topic = copy->topic,
 		.problem = copy->flags & NOT_ALIVE ? "not alive"
 			   : copy->flags & SILENT  ? "silent"

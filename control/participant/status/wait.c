@@ -385,7 +385,7 @@ int apus_read_where(struct apus_condition *condition, struct apus_sample *sample
 static void watch_udp(struct apus_udp *udp, struct apus_dp_watch *watch, uint32_t mask)
 {
 	apus_dp_worker_take_turn(udp->worker);
-	apus_dp_watched_set(&udp->watched, watch, mask);
+	apus_dp_plain_watch(udp, watch, mask);
 	apus_dp_worker_end_turn(udp->worker);
 	apus_dp_worker_wake(udp->worker);
 }

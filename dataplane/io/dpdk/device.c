@@ -170,7 +170,7 @@ static int configure(struct apus_dpdk_device *d, uint32_t wanted_mtu, struct rea
 	d->card = d->is_pci ? info.device : NULL;
 	conf.txmode.offloads = d->tx_offloads | (d->attaches ? RTE_ETH_TX_OFFLOAD_MULTI_SEGS : 0);
 	conf.rxmode.offloads = info.rx_offload_capa & checks;
-	d->filters_vlan = d->vlan && !d->is_isolated &&
+	d->filters_vlan = d->has_vlan && !d->is_isolated &&
 			  (info.rx_offload_capa & RTE_ETH_RX_OFFLOAD_VLAN_FILTER);
 	if (d->filters_vlan)
 		conf.rxmode.offloads |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
@@ -200,8 +200,9 @@ static int configure(struct apus_dpdk_device *d, uint32_t wanted_mtu, struct rea
 	if (rc != 0)
 		return fail(why, "configuration refused", rc);
 	d->rx_descriptors = d->tx_descriptors = APUS_DPDK_DESCRIPTORS;
-	if (d->wanted_descriptors && (d->is_pci || d->is_af_xdp))
-		d->rx_descriptors = (uint16_t)RTE_MIN(d->wanted_descriptors,
+	if (d->is_pci || d->is_af_xdp)
+		d->rx_descriptors = (uint16_t)RTE_MIN(d->wanted_descriptors ? d->wanted_descriptors
+									    : d->least_descriptors,
 						      d->is_pci ? UINT16_MAX : AF_XDP_FILL_FRAMES);
 	if (d->attaches && d->is_pci)
 		d->tx_descriptors *= 2; /* such a frame takes two at least */
@@ -253,8 +254,12 @@ static int set_up_queues(struct apus_dpdk_device *d, uint32_t frame_count, struc
 
 		if (!d->pools[i])
 			d->pools[i] = apus_dpdk_pool_create(count, d->room_bytes, kind, d->node);
-		if (!d->pools[i])
-			return fail(why, "frame buffers", rte_errno ? rte_errno : ENOMEM);
+		if (!d->pools[i]) {
+			snprintf(why.text, why.bytes,
+				 "%s: DPDK has no memory for %u frames; " APUS_DPDK_MEMORY_REMEDY,
+				 d->name, count);
+			return APUS_ENOMEM;
+		}
 		node = (unsigned)d->pools[i]->socket_id;
 		rc = rte_eth_rx_queue_setup(d->id, i, d->rx_descriptors, node, NULL, d->pools[i]);
 		if (rc == 0)
@@ -288,7 +293,13 @@ static void admit_vlan(struct apus_dpdk_device *d)
 {
 	int offloads;
 
-	d->vlan_error = d->filters_vlan ? rte_eth_dev_vlan_filter(d->id, d->vlan, 1) : 0;
+	d->vlan_error = 0;
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(d->vlans) && d->filters_vlan && !d->vlan_error;
+	     i++) {
+		d->refused_vlan = d->vlans[i];
+		if (d->vlans[i] || i == 0)
+			d->vlan_error = rte_eth_dev_vlan_filter(d->id, d->vlans[i], 1);
+	}
 	if (d->vlan_error == 0)
 		return;
 	d->filters_vlan = false;
@@ -336,7 +347,9 @@ static void add_af_packet_ring(const struct apus_dpdk_settings *s, const struct 
 	const unsigned mtu = s->mtu_bytes ? s->mtu_bytes : apus_dpdk_host_mtu(&d->host);
 	const bool is_jumbo = mtu + AF_PACKET_HEADER_BYTES > 2048;
 	const unsigned frame = d->reassembles ? 61440 : is_jumbo ? 16384 : 2048;
-	const unsigned count = d->reassembles ? 128 : is_jumbo ? 1024 : 4096;
+	const unsigned count = d->reassembles ? 128
+			       : is_jumbo     ? d->least_descriptors
+					      : RTE_MAX(d->least_descriptors, 4096u);
 
 	snprintf(out, bytes, ",blocksz=%u,framesz=%u", d->reassembles ? frame : 65536, frame);
 	if (!d->wanted_descriptors)
@@ -668,9 +681,10 @@ static int open_own_sockets(const struct apus_dpdk_settings *s, struct apus_dpdk
 	return rc == APUS_ENOTSUP && d->has_own_sockets ? APUS_EIO : rc;
 }
 
-static int listen_to_kernel(struct apus_dpdk_device *d, struct reason why)
+static int listen_to_kernel(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d,
+			    struct reason why)
 {
-	if (d->is_af_xdp && !apus_dpdk_host_keep_tags(&d->host) && d->vlan) {
+	if (d->is_af_xdp && !apus_dpdk_host_keep_tags(&d->host) && d->has_vlan) {
 		snprintf(
 			why.text, why.bytes,
 			"dpdk.vlan: %s strips VLAN tags, which AF_XDP then cannot see; use net_af_packet, or: ethtool -K %s rxvlan off",
@@ -681,7 +695,8 @@ static int listen_to_kernel(struct apus_dpdk_device *d, struct reason why)
 		d->tagged_fd = apus_dpdk_listener_open_tagged((int)d->host.ifindex);
 	else if (!d->is_isolated)
 		return 0;
-	d->listener_fd = apus_dpdk_listener_open((int)d->host.ifindex, d->vlan);
+	d->listener_fd =
+		apus_dpdk_listener_open((int)d->host.ifindex, s->link_count > 1 ? -1 : d->vlans[0]);
 	return d->listener_fd < 0 ? fail(why, "packet socket", d->listener_fd) : 0;
 }
 
@@ -704,7 +719,7 @@ static int try_open(const struct apus_dpdk_settings *s, struct apus_dpdk_device 
 	d->fds = apus_dpdk_fds_since(before);
 	apus_dpdk_fds_keep_devices(&d->fds, NULL);
 	if (rc == 0)
-		rc = listen_to_kernel(d, why);
+		rc = listen_to_kernel(s, d, why);
 	if (rc == 0)
 		return 0;
 	apus_dpdk_device_unplug(d);
@@ -750,7 +765,8 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 			s->rx_descriptors ? rte_align32pow2(RTE_MAX(s->rx_descriptors, 64u)) : 0,
 		.listener_fd = -1,
 		.tagged_fd = -1,
-		.vlan = s->vlan,
+		.least_descriptors = rte_align32pow2(
+			RTE_MAX(s->rx_descriptors_least, (uint32_t)APUS_DPDK_DESCRIPTORS)),
 		.never_attaches = s->never_attaches,
 		.timer_lcore = LCORE_ID_ANY,
 	};
@@ -759,6 +775,10 @@ int apus_dpdk_device_open(const struct apus_dpdk_settings *s, uint32_t frame_cou
 		return APUS_EINVAL;
 	}
 	strcpy(d->name, s->device);
+	for (uint32_t i = 0; i < s->link_count; i++) {
+		d->vlans[i] = s->links[i].vlan;
+		d->has_vlan |= d->vlans[i] != 0;
+	}
 	borrow_if_probed(&actual, d);
 	rc = open_patiently(&actual, d, frame_count, before,
 			    (struct reason){why, why_bytes, s->device});
@@ -835,8 +855,9 @@ static void remove_port(struct apus_dpdk_device *d, bool is_final)
 	apus_dpdk_quiet_begin(!d->is_pci);
 	if (d->is_promiscuous)
 		rte_eth_promiscuous_disable(d->id);
-	if (d->is_started && d->filters_vlan)
-		rte_eth_dev_vlan_filter(d->id, d->vlan, 0);
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(d->vlans); i++)
+		if (d->is_started && d->filters_vlan && d->vlans[i])
+			rte_eth_dev_vlan_filter(d->id, d->vlans[i], 0);
 	if (d->is_started)
 		rte_eth_dev_stop(d->id);
 	if (d->is_isolated)

@@ -24,6 +24,10 @@
 #define APUS_DPDK_MTU_MIN_BYTES 576u
 #define APUS_DPDK_MTU_MAX_BYTES 9000u
 
+/** Ends a message that says that DPDK's memory is used up. */
+#define APUS_DPDK_MEMORY_REMEDY \
+	"reserve more huge pages, or without them set dpdk.eal = -m MEGABYTES"
+
 /** A counter of the driver, which a reset may set back to 0. */
 struct apus_dpdk_total {
 	uint64_t sum, reading;
@@ -64,6 +68,7 @@ struct apus_dpdk_device {
 	uint64_t tx_offloads;                            /* enabled, RTE_ETH_TX_OFFLOAD_… */
 	struct rte_mempool *pools[APUS_DPDK_QUEUES_MAX]; /* of each pair: frames in and out */
 	uint32_t wanted_descriptors;                     /* dpdk.rx_descriptors */
+	uint32_t least_descriptors;                      /* raises the default of that */
 	uint32_t rx_ring_frames;                         /* frames that can wait for one queue */
 	uint64_t missed; /* drops that neither the driver nor the kernel still counts */
 	struct apus_dpdk_total driver_missed, rx_errors, tx_errors;
@@ -83,9 +88,11 @@ struct apus_dpdk_device {
 
 	struct apus_dpdk_quirks quirks;
 	bool is_isolated; /* only flow rules bring frames; the kernel gets the rest */
-	uint16_t vlan;
+	uint16_t vlans[APUS_DP_PORT_LINKS_MAX]; /* of the port's links; 0: untagged, or no link */
+	bool has_vlan;
+	uint16_t refused_vlan;
 	bool filters_vlan;   /* the NIC's VLAN filter is on */
-	int vlan_error;      /* the answer to the request to admit `vlan` */
+	int vlan_error;      /* the answer to the request to admit `refused_vlan` */
 	bool never_attaches; /* see struct apus_dp_port_config */
 	/* Set by the driver's events. The NIC thread clears it once it has dealt with the result. */
 	_Atomic enum apus_dpdk_recovery recovery;
@@ -198,7 +205,7 @@ struct rte_flow *apus_dpdk_flow_steer(const struct apus_dpdk_device *device,
 				      const struct apus_dp_addr *to, uint16_t queue_idx);
 /** Likewise lets a destination into an isolated port; see apus_dpdk_filter_set() for its forms. */
 struct rte_flow *apus_dpdk_flow_admit(const struct apus_dpdk_device *device,
-				      const struct apus_dp_addr *to);
+				      const struct apus_dpdk_target *to);
 /** Removes such a rule; NULL is allowed. */
 void apus_dpdk_flow_destroy(const struct apus_dpdk_device *device, struct rte_flow *flow);
 

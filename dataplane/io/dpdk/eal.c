@@ -103,7 +103,8 @@ static void make_arguments(struct start *s, const struct apus_dpdk_eal_config *c
 {
 	static char memory_mb[16]; /* EAL keeps pointers to its arguments */
 	static char card[APUS_DPDK_DEVICE_BYTES + 16];
-	unsigned more_mb = (config->pair_count - 1) * PAIR_MB, ports = 1 + config->more_ports;
+	unsigned more_mb = (config->pair_count - 1) * PAIR_MB + config->frames_mb,
+		 ports = 1 + config->more_ports;
 	bool huge = config->hugepages && !has(config->extra, "--no-huge") &&
 		    apus_dpdk_can_take_huge_pages((size_t)ports * (HUGE_MB + more_mb) << 20);
 	char *rest = extra, *word;
@@ -260,6 +261,11 @@ int apus_dpdk_eal_start(const struct apus_dpdk_eal_config *config, char *why, si
 	snprintf(why, why_bytes, "this process runs DPDK without PCI: open %s before other ports",
 		 config->pci);
 	return APUS_ENOTSUP;
+}
+
+bool apus_dpdk_eal_is_ours(void)
+{
+	return kept[0];
 }
 
 bool apus_dpdk_eal_take_probed(const char *address)

@@ -21,6 +21,7 @@ struct apus_dpdk_eal_config {
 	bool hugepages;            /* take them if the host has enough that are free */
 	unsigned pair_count;       /* queue pairs of that port, 1…: each has buffers of its own */
 	unsigned user_count;       /* queues that will be opened on it, likewise */
+	unsigned frames_mb;        /* for the frames that exceed those of the default settings */
 	unsigned more_ports;       /* further ports like it */
 };
 
@@ -30,6 +31,9 @@ struct apus_dpdk_eal_config {
  * without that bus), APUS_EPERM, APUS_ENOMEM, APUS_EIO; then `why` names the cause.
  */
 int apus_dpdk_eal_start(const struct apus_dpdk_eal_config *config, char *why, size_t why_bytes);
+
+/** True if Apus has started EAL, so that no other code will clean it up. */
+bool apus_dpdk_eal_is_ours(void);
 
 /** True once, if the device at this PCI address was probed because Apus started EAL. */
 bool apus_dpdk_eal_take_probed(const char *address);

@@ -24,9 +24,11 @@ struct network {
 
 /* Only the first fragment of a datagram has the port, and all must reach the same engine. So a rule
  * with a port matches whole datagrams only, and a group's fragments have a rule of their own. */
-static void match_ipv4(const struct apus_dpdk_device *d, const struct apus_dp_addr *to,
+static void match_ipv4(const struct apus_dpdk_device *d, const struct apus_dpdk_target *target,
 		       struct network *n)
 {
+	const struct apus_dp_addr *to = &target->address;
+
 	if (d->is_isolated) {
 		memcpy(&n->spec.v4.hdr.dst_addr, to->ip + 12, sizeof(rte_be32_t));
 		n->mask.v4.hdr.dst_addr = UINT32_MAX;
@@ -36,7 +38,7 @@ static void match_ipv4(const struct apus_dpdk_device *d, const struct apus_dp_ad
 		n->mask.v4.hdr.next_proto_id = UINT8_MAX;
 	} else if (to->port) {
 		n->mask.v4.hdr.fragment_offset = FRAGMENT_BITS;
-	} else if (apus_dp_addr_is_multicast(to)) { /* mlx5 takes no other range */
+	} else if (!target->is_own) { /* mlx5 takes no other range */
 		n->last = n->spec;
 		n->spec.v4.hdr.fragment_offset = RTE_BE16(1);
 		n->last.v4.hdr.fragment_offset = n->mask.v4.hdr.fragment_offset = FRAGMENT_BITS;
@@ -44,14 +46,16 @@ static void match_ipv4(const struct apus_dpdk_device *d, const struct apus_dp_ad
 	}
 }
 
-static void match_ipv6(const struct apus_dpdk_device *d, const struct apus_dp_addr *to,
+static void match_ipv6(const struct apus_dpdk_device *d, const struct apus_dpdk_target *target,
 		       struct network *n)
 {
+	const struct apus_dp_addr *to = &target->address;
+
 	if (d->is_isolated) {
 		memcpy(&n->spec.v6.hdr.dst_addr, to->ip, sizeof(to->ip));
 		memset(&n->mask.v6.hdr.dst_addr, UINT8_MAX, sizeof(to->ip));
-		n->mask.v6.has_frag_ext = to->port || apus_dp_addr_is_multicast(to);
-		n->spec.v6.has_frag_ext = !to->port && apus_dp_addr_is_multicast(to);
+		n->mask.v6.has_frag_ext = to->port || !target->is_own;
+		n->spec.v6.has_frag_ext = !to->port && !target->is_own;
 	}
 	if (to->port) {
 		n->spec.v6.hdr.proto = IPPROTO_UDP;
@@ -60,21 +64,23 @@ static void match_ipv6(const struct apus_dpdk_device *d, const struct apus_dp_ad
 }
 
 /* On mlx5, a rule without a VLAN matches every VLAN unless it names the EtherType. */
-static struct rte_flow *create(const struct apus_dpdk_device *d, const struct apus_dp_addr *to,
-			       uint32_t priority, struct rte_flow_action action)
+static struct rte_flow *create(const struct apus_dpdk_device *d,
+			       const struct apus_dpdk_target *target, uint32_t priority,
+			       struct rte_flow_action action)
 {
+	const struct apus_dp_addr *to = &target->address;
 	const bool is_v4 = to->family == AF_INET;
 	const struct rte_flow_item_eth type = {
 		.hdr.ether_type =
 			rte_cpu_to_be_16(is_v4 ? RTE_ETHER_TYPE_IPV4 : RTE_ETHER_TYPE_IPV6)};
 	const struct rte_flow_item_eth type_mask = {.hdr.ether_type = UINT16_MAX};
-	const struct rte_flow_item_vlan vlan = {.hdr.vlan_tci = rte_cpu_to_be_16(d->vlan)};
+	const struct rte_flow_item_vlan vlan = {.hdr.vlan_tci = rte_cpu_to_be_16(target->vlan)};
 	const struct rte_flow_item_udp udp = {.hdr.dst_port = rte_cpu_to_be_16(to->port)};
 	const struct rte_flow_item_udp udp_mask = {.hdr.dst_port = UINT16_MAX};
 	struct network n;
 	struct rte_flow_item pattern[] = {
 		{RTE_FLOW_ITEM_TYPE_ETH},
-		{d->vlan ? RTE_FLOW_ITEM_TYPE_VLAN : RTE_FLOW_ITEM_TYPE_VOID, &vlan, NULL,
+		{target->vlan ? RTE_FLOW_ITEM_TYPE_VLAN : RTE_FLOW_ITEM_TYPE_VOID, &vlan, NULL,
 		 &rte_flow_item_vlan_mask},
 		{is_v4 ? RTE_FLOW_ITEM_TYPE_IPV4 : RTE_FLOW_ITEM_TYPE_IPV6, &n.spec, NULL, &n.mask},
 		{to->port ? RTE_FLOW_ITEM_TYPE_UDP : RTE_FLOW_ITEM_TYPE_VOID, &udp, NULL,
@@ -87,9 +93,9 @@ static struct rte_flow *create(const struct apus_dpdk_device *d, const struct ap
 	struct rte_flow *flow;
 
 	memset(&n, 0, sizeof(n));
-	(is_v4 ? match_ipv4 : match_ipv6)(d, to, &n);
+	(is_v4 ? match_ipv4 : match_ipv6)(d, target, &n);
 	pattern[2].last = n.has_range ? &n.last : NULL;
-	if (d->is_isolated && !d->vlan)
+	if (d->is_isolated && !target->vlan)
 		pattern[0] =
 			(struct rte_flow_item){RTE_FLOW_ITEM_TYPE_ETH, &type, NULL, &type_mask};
 	apus_dpdk_eal_expect_refusal(true);
@@ -104,13 +110,13 @@ struct rte_flow *apus_dpdk_flow_steer(const struct apus_dpdk_device *d,
 	const struct rte_flow_action_queue queue = {.index = queue_idx};
 
 	return apus_dpdk_device_is_ready(d)
-		       ? create(d, to, 0,
+		       ? create(d, &(struct apus_dpdk_target){*to, d->vlans[0], true}, 0,
 				(struct rte_flow_action){RTE_FLOW_ACTION_TYPE_QUEUE, &queue})
 		       : NULL;
 }
 
 struct rte_flow *apus_dpdk_flow_admit(const struct apus_dpdk_device *d,
-				      const struct apus_dp_addr *to)
+				      const struct apus_dpdk_target *to)
 {
 	uint16_t queues[APUS_DPDK_QUEUES_MAX];
 	const struct rte_flow_action_rss rss = {

@@ -96,6 +96,31 @@ uint32_t apus_dpdk_host_mtu(const struct apus_dpdk_host *h)
 		       : 0;
 }
 
+/* The kernel takes the older version of those for this interface and for all. */
+uint32_t apus_dpdk_host_forced_version(const struct apus_dpdk_host *h, int family)
+{
+	const char *const names[] = {"all", h->interface};
+	uint32_t oldest = 0;
+
+	for (size_t i = 0; i < APUS_ARRAY_LENGTH(names) && *h->interface; i++) {
+		char path[96];
+		FILE *file;
+		int digit;
+
+		snprintf(path, sizeof(path), "/proc/sys/net/ipv%d/conf/%s/force_%s_version",
+			 family == AF_INET ? 4 : 6, names[i], family == AF_INET ? "igmp" : "mld");
+		file = fopen(path, "re");
+		if (!file)
+			continue;
+		digit = fgetc(file) - '0';
+		(void)fclose(file);
+		if (digit >= 1 && digit <= (family == AF_INET ? 3 : 2) &&
+		    (!oldest || (uint32_t)digit < oldest))
+			oldest = (uint32_t)digit;
+	}
+	return oldest;
+}
+
 bool apus_dpdk_host_set_mtu(const struct apus_dpdk_host *h, uint32_t mtu_bytes)
 {
 	return ask(h->interface, SIOCSIFMTU, &(struct ifreq){.ifr_mtu = (int)mtu_bytes}) == 0;
@@ -138,20 +163,20 @@ static int refuse_bond(const char *interface, struct reason why)
 		   interface);
 }
 
-static bool is_ours(const struct apus_dpdk_settings *s, const struct sockaddr *a)
+static bool is_ours(const struct apus_dpdk_link *l, const struct sockaddr *a)
 {
 	if (!a)
 		return false;
 	if (a->sa_family == AF_INET)
-		return s->has_ipv4 &&
-		       memcmp(&((const struct sockaddr_in *)(const void *)a)->sin_addr, s->ipv4,
+		return l->has_ipv4 &&
+		       memcmp(&((const struct sockaddr_in *)(const void *)a)->sin_addr, l->ipv4,
 			      4) == 0;
-	return a->sa_family == AF_INET6 && s->has_ipv6 &&
-	       memcmp(&((const struct sockaddr_in6 *)(const void *)a)->sin6_addr, s->ipv6, 16) == 0;
+	return a->sa_family == AF_INET6 && l->has_ipv6 &&
+	       memcmp(&((const struct sockaddr_in6 *)(const void *)a)->sin6_addr, l->ipv6, 16) == 0;
 }
 
 /* The kernel answers for what it has, on whatever interface: two hosts of one address then. */
-static int check_addresses(const struct apus_dpdk_settings *s, struct reason why)
+static int check_addresses(const struct apus_dpdk_link *l, struct reason why)
 {
 	char text[INET6_ADDRSTRLEN] = "";
 	struct ifaddrs *list, *at;
@@ -159,12 +184,12 @@ static int check_addresses(const struct apus_dpdk_settings *s, struct reason why
 
 	if (getifaddrs(&list) != 0)
 		return 0;
-	for (at = list; at && !is_ours(s, at->ifa_addr); at = at->ifa_next)
+	for (at = list; at && !is_ours(l, at->ifa_addr); at = at->ifa_next)
 		;
 	if (at && at->ifa_addr->sa_family == AF_INET)
-		inet_ntop(AF_INET, s->ipv4, text, sizeof(text));
+		inet_ntop(AF_INET, l->ipv4, text, sizeof(text));
 	else if (at)
-		inet_ntop(AF_INET6, s->ipv6, text, sizeof(text));
+		inet_ntop(AF_INET6, l->ipv6, text, sizeof(text));
 	if (at && (at->ifa_flags & IFF_LOOPBACK))
 		rc = say(why, APUS_EEXIST, "the kernel has %s as well, on %s; take another address",
 			 text, at->ifa_name);
@@ -175,7 +200,7 @@ static int check_addresses(const struct apus_dpdk_settings *s, struct reason why
 			"%s/%u dev %s",
 			at->ifa_addr->sa_family == AF_INET ? "dpdk.address" : "dpdk.ipv6", text,
 			at->ifa_name, text,
-			at->ifa_addr->sa_family == AF_INET ? s->ipv4_bits : s->ipv6_bits,
+			at->ifa_addr->sa_family == AF_INET ? l->ipv4_bits : l->ipv6_bits,
 			at->ifa_name);
 	freeifaddrs(list);
 	return rc;
@@ -288,10 +313,12 @@ static int claim_all(const struct apus_dpdk_settings *s, struct apus_dpdk_host *
 {
 	int rc = h->is_xdp ? claim_queues(s, h, why) : 0;
 
-	if (rc == 0 && s->has_ipv4)
-		rc = claim_address(h, s->vlan, AF_INET, s->ipv4, why);
-	if (rc == 0 && s->has_ipv6)
-		rc = claim_address(h, s->vlan, AF_INET6, s->ipv6, why);
+	for (const struct apus_dpdk_link *l = s->links; l < s->links + s->link_count; l++) {
+		if (rc == 0 && l->has_ipv4)
+			rc = claim_address(h, l->vlan, AF_INET, l->ipv4, why);
+		if (rc == 0 && l->has_ipv6)
+			rc = claim_address(h, l->vlan, AF_INET6, l->ipv6, why);
+	}
 	return rc;
 }
 
@@ -348,8 +375,8 @@ int apus_dpdk_host_claim(const struct apus_dpdk_settings *s, unsigned ifindex, c
 	ask(h.interface, SIOCGIFHWADDR, &link);
 	memcpy(h.mac, link.ifr_hwaddr.sa_data, sizeof(h.mac));
 	rc = find_queues(s, &h, why);
-	if (rc == 0)
-		rc = check_addresses(s, why);
+	for (uint32_t i = 0; i < s->link_count && rc == 0; i++)
+		rc = check_addresses(&s->links[i], why);
 	if (rc == 0)
 		rc = claim_all(s, &h, why);
 	if (rc != 0)

@@ -15,8 +15,8 @@
 #define APUS_DPDK_QUEUES_MAX 16
 /** Most receive queues of an interface that an AF_XDP port takes. */
 #define APUS_DPDK_HOST_QUEUES_MAX 256
-/** Most claims of one port: its queues, an IPv4 and an IPv6 address, promiscuous mode. */
-#define APUS_DPDK_CLAIMS_MAX (APUS_DPDK_HOST_QUEUES_MAX + 3)
+/** Most claims of one port: its queues, an IPv4 and an IPv6 address on each VLAN, promiscuous mode. */
+#define APUS_DPDK_CLAIMS_MAX (APUS_DPDK_HOST_QUEUES_MAX + 2 * APUS_DP_PORT_LINKS_MAX + 1)
 
 /** The interface behind a port. */
 struct apus_dpdk_host {
@@ -83,6 +83,9 @@ void apus_dpdk_host_release(struct apus_dpdk_host *host);
 
 /** Whether something about the interface keeps traffic away, which may end by itself: a sentence. False: nothing. */
 bool apus_dpdk_host_warning(const struct apus_dpdk_host *host, char *text_out, size_t text_bytes);
+
+/** The version of IGMP (AF_INET) or MLD that a sysctl forces on the interface, or 0. */
+uint32_t apus_dpdk_host_forced_version(const struct apus_dpdk_host *host, int family);
 
 /** The MTU of the interface, 0 if it is not known. */
 uint32_t apus_dpdk_host_mtu(const struct apus_dpdk_host *host);

@@ -10,6 +10,7 @@ dpdk_sources = ['device.c', 'eal.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pc
   'wanted.c', 'xdp.c', 'driver/quirks.c', 'kernel/fanout.c', 'kernel/xsk.c',
   'kernel/descriptors.c', 'kernel/listener.c', 'kernel/privileges.c', 'kernel/trial.c']
 dpdk_sources += ['driver/nic_clock.c', 'capture.c', 'linger.c', 'log.c', 'nic_stats.c', 'pcapng.c', 'stamps.c']
+dpdk_sources += ['groups.c', 'plain_bind.c']
 
 # The XDP program is compiled for BPF, and embedded as a list of bytes.
 bpf_clang = find_program('clang-22', 'clang', native: true, required: false)

@@ -14,6 +14,7 @@
 
 #include "base/shared/cancel.h"
 #include "base/thread.h"
+#include "dataplane/io/dpdk/kernel/listener.h"
 #include "dataplane/io/dpdk/memif.h"
 
 #include <apus/core.h>
@@ -37,8 +38,9 @@ void apus_dpdk_nic_add_rules(struct apus_dpdk_queue *q)
 	const struct apus_dp_port *port = q->port;
 	struct apus_dpdk_port_counters *counters = &q->home->counters;
 
-	for (int i = 0; i < 2 && port->device.queue_count > 1 && !q->home->is_deaf; i++) {
-		struct apus_dp_addr to = apus_dpdk_addr(&port->own[i]);
+	for (int i = 0; i < 2 && port->device.queue_count > 1 && !q->home->is_deaf && !q->is_plain;
+	     i++) {
+		struct apus_dp_addr to = apus_dpdk_addr(&port->own[0][i]);
 
 		if (to.family == 0)
 			continue;
@@ -65,10 +67,12 @@ static void for_each_queue(struct apus_dp_port *port, void (*action)(struct apus
 
 int apus_dpdk_nic_program(struct apus_dp_port *port, char *why, size_t why_bytes)
 {
-	for (int i = 0; i < 2; i++) {
-		const struct apus_dp_addr own = apus_dpdk_addr(&port->own[i]);
+	for (uint32_t i = 0; i < 2 * port->settings.link_count; i++) {
+		const struct apus_dpdk_target own = {apus_dpdk_addr(&port->own[i / 2][i % 2]),
+						     port->device.vlans[i / 2], true};
 
-		if (own.family == 0 || apus_dpdk_wanted_add(&port->nic.wanted, &port->device, &own))
+		if (own.address.family == 0 ||
+		    apus_dpdk_wanted_add(&port->nic.wanted, &port->device, own))
 			continue;
 		snprintf(why, why_bytes,
 			 "%s refuses the rule for the port's address; use net_af_packet",
@@ -76,7 +80,10 @@ int apus_dpdk_nic_program(struct apus_dp_port *port, char *why, size_t why_bytes
 		return APUS_EIO;
 	}
 	for (uint32_t i = 0; i < port->members.count; i++)
-		apus_dpdk_wanted_add(&port->nic.wanted, &port->device, &port->members.at[i].group);
+		apus_dpdk_wanted_add(&port->nic.wanted, &port->device,
+				     (struct apus_dpdk_target){port->members.at[i].group,
+							       port->device.vlans[0]});
+	apus_dpdk_plain_program(port);
 	for_each_queue(port, apus_dpdk_nic_add_rules);
 	return 0;
 }
@@ -150,7 +157,8 @@ static void resume(struct apus_dp_port *port)
 		pair->device_id = port->device.id;
 		pair->sockets = port->device.sockets[i];
 		pair->is_deaf = false;
-		apus_ip_reconnect(pair->ip, port->device.mac, pair->now);
+		for (uint32_t link = 0; link < pair->link_count; link++)
+			apus_ip_reconnect(pair->engines[link], port->device.mac, pair->now);
 	}
 }
 
@@ -312,8 +320,9 @@ void apus_dpdk_nic_copy_frame(struct apus_dp_port *port)
 		usleep(1000);
 		return;
 	}
-	length = recv(port->device.listener_fd, nic->copies[place].bytes,
-		      sizeof(nic->copies[place].bytes), 0);
+	length = apus_dpdk_listener_receive(port->device.listener_fd, nic->copies[place].bytes,
+					    sizeof(nic->copies[place].bytes),
+					    &nic->copies[place].vlan);
 	if (length <= 0)
 		return;
 	nic->copies[place].length = (uint32_t)length;

@@ -17,6 +17,7 @@ const struct apus_dp_plugin apus_dp_plugin_entry = {
 	.port_reserve = apus_dpdk_port_reserve,
 	.port_unreserve = apus_dpdk_port_unreserve,
 	.queue_open = apus_dpdk_queue_open,
+	.plain_open = apus_dpdk_plain_open,
 	.port_attend = apus_dpdk_port_attend,
 	.port_stat = apus_dpdk_port_stat,
 	.port_visit_nic = apus_dpdk_port_visit_nic,

@@ -14,6 +14,8 @@
 #define ATTENDED_NS (200 * APUS_NS_PER_US)
 /* Bursts that one look of somebody without a queue takes from a pair. */
 #define IDLE_BURSTS 16
+/* exit() waits for a claim for up to so many milliseconds. Its own thread may have it. */
+#define EXIT_WAIT_MS 100
 
 /* --- the claim ------------------------------------------------------------------------------------ */
 
@@ -125,6 +127,7 @@ static inline bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
 		apus_dpdk_queue_accept(q, item, &pair->direct[pair->direct_count++]);
 		return true;
 	}
+	pair->has_handed_over = true;
 	if (!apus_dpdk_ring_reserve(&c->inbox, &place))
 		return false;
 	c->inbox_items[place] = *item;
@@ -136,28 +139,13 @@ static inline bool hand_over(struct apus_dpdk_pair *pair, uint8_t place_idx,
 	return true;
 }
 
-static APUS_NOINLINE bool hand_over_plain(struct apus_dpdk_pair *pair, uint8_t place_idx,
-					  const struct apus_dpdk_item *item)
-{
-	struct apus_dpdk_channel *c = pair->channel[place_idx];
-
-	if (!apus_dpdk_plain_has_room(pair, c, &item->hold) || !hand_over(pair, place_idx, item)) {
-		apus_counter_add(&c->plain_overflows, 1);
-		return false;
-	}
-	c->plain_frames += item->hold.frame != NULL;
-	return true;
-}
-
 static inline void hand_or_drop(struct apus_dpdk_pair *pair, uint8_t place_idx, uint8_t socket_idx,
 				struct apus_dpdk_item *item)
 {
 	item->socket_idx = socket_idx;
 	if (item->hold.frame)
 		++*apus_dpdk_holders(item->hold.frame);
-	if (APUS_UNLIKELY(pair->channel[place_idx]->is_plain)
-		    ? hand_over_plain(pair, place_idx, item)
-		    : hand_over(pair, place_idx, item))
+	if (hand_over(pair, place_idx, item))
 		return;
 	apus_counter_add(&pair->counters.rx_overflow, 1);
 	take_back(pair->port, &item->hold);
@@ -205,11 +193,18 @@ uint32_t apus_dpdk_steer(struct apus_dpdk_pair *pair, const struct apus_dp_addr 
 
 	if (apus_dp_addr_is_multicast(to))
 		return steer_group(pair, to, except, item);
-	if (place == 0 || place == APUS_DPDK_RESERVED)
+	if (place == 0 || place >= APUS_DPDK_PLAIN)
 		return 0;
 	hold_share(pair, &item->hold, 1);
 	hand_or_drop(pair, place - 1, 0, item);
 	return 1;
+}
+
+void apus_dpdk_queue_raise(struct apus_dpdk_queue *q)
+{
+	/* A2: seq_cst, pairs with awake(). It comes first, because the write may give this core to the owner. */
+	atomic_fetch_add(&q->raised, 1);
+	(void)!APUS_UNCANCELLED(write(q->event_fd, &(uint64_t){1}, sizeof(uint64_t)));
 }
 
 static void wake(struct apus_dpdk_pair *pair)
@@ -224,21 +219,29 @@ static void wake(struct apus_dpdk_pair *pair)
 		/* A1: seq_cst, after R1; pairs with the owner's store before it looks at the inbox. */
 		if (atomic_load(&q->armed) == 0 || atomic_exchange(&q->armed, 0) == 0)
 			continue;
-		/* A2: seq_cst, pairs with awake(). It comes first, because the write may give this core to the owner. */
-		atomic_fetch_add(&q->raised, 1);
-		(void)!APUS_UNCANCELLED(write(q->event_fd, &(uint64_t){1}, sizeof(uint64_t)));
+		apus_dpdk_queue_raise(q);
 		apus_counter_add(&pair->counters.wakes, 1);
 	}
 }
 
 /* --- between engines -------------------------------------------------------------------------- */
 
-static void tell_siblings(struct apus_dpdk_pair *pair)
+/* The first link's engine counts the frames of other VLANs. */
+static uint8_t link_of(const struct apus_dpdk_pair *pair, uint16_t vlan)
+{
+	uint8_t link = pair->link_count - 1;
+
+	while (link > 0 && pair->port->device.vlans[link] != (vlan & 0x0fff))
+		link--;
+	return link;
+}
+
+static void tell_siblings(struct apus_dpdk_pair *pair, uint8_t link)
 {
 	struct apus_ip_notice notice;
 	uint32_t place;
 
-	if (!apus_ip_take_notice(pair->ip, &notice))
+	if (!apus_ip_take_notice(pair->engines[link], &notice))
 		return;
 	for (uint32_t i = 0; i < pair->port->device.queue_count; i++) {
 		struct apus_dpdk_notices *to = &pair->port->pair[i].notices[pair->idx];
@@ -251,6 +254,7 @@ static void tell_siblings(struct apus_dpdk_pair *pair)
 			continue;
 		}
 		to->items[place] = notice;
+		to->links[place] = link;
 		apus_dpdk_ring_push_quietly(&to->ring);
 	}
 }
@@ -266,7 +270,8 @@ static bool hear_siblings(struct apus_dpdk_pair *pair)
 
 		for (int n = 0; n < APUS_DPDK_NOTICES && apus_dpdk_ring_peek(&from->ring, &place);
 		     n++) {
-			apus_ip_hear_notice(pair->ip, &from->items[place], pair->now);
+			apus_ip_hear_notice(pair->engines[from->links[place]], &from->items[place],
+					    pair->now);
 			apus_dpdk_ring_pop(&from->ring);
 			any = true;
 		}
@@ -283,12 +288,15 @@ static bool hear_copies(struct apus_dpdk_pair *pair)
 
 	for (; pair->idx == 0 && n < APUS_DPDK_BURST && apus_dpdk_ring_peek(&nic->ring, &place);
 	     n++) {
-		if (apus_ip_input(pair->ip, nic->copies[place].bytes, nic->copies[place].length,
-				  APUS_IP_RX_VLAN_STRIPPED | pair->port->settings.vlan, pair->now,
+		const struct apus_dpdk_copy *copy = &nic->copies[place];
+		const uint8_t link = link_of(pair, copy->vlan);
+
+		if (apus_ip_input(pair->engines[link], copy->bytes, copy->length,
+				  APUS_IP_RX_VLAN_STRIPPED | copy->vlan, pair->now,
 				  &unheard) == APUS_IP_UDP)
-			apus_ip_release(pair->ip, unheard.buffer_idx);
+			apus_ip_release(pair->engines[link], unheard.buffer_idx);
 		apus_dpdk_ring_pop(&nic->ring);
-		tell_siblings(pair);
+		tell_siblings(pair, link);
 	}
 	return n > 0;
 }
@@ -326,9 +334,8 @@ static uint32_t flags_of(const struct apus_dpdk_pair *pair, const struct rte_mbu
 static void learn_flow(struct apus_dpdk_queue *q, const struct rte_mbuf *m,
 		       const struct apus_ip_datagram *d)
 {
-	/* A frame that follows a flow would escape the count of a plain queue. */
-	if (q->is_plain || !apus_ip_flow_learn(&q->rx_flow, rte_pktmbuf_mtod(m, const uint8_t *),
-					       m->data_len, flags_of(q->home, m), d))
+	if (!apus_ip_flow_learn(&q->rx_flow, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len,
+				flags_of(q->home, m), d))
 		return;
 	q->has_flow = true;
 	q->flow_flags = m->ol_flags;
@@ -375,12 +382,39 @@ static APUS_ALWAYS_INLINE bool follow_flow(struct apus_dpdk_pair *pair, struct a
 	return true;
 }
 
-/* The reference of the frame goes with it, or is dropped. True: a queue has its port. */
-static bool on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
+/* Passes a datagram to queues, with the reference of its frame. False: none has its port. */
+static bool to_queues(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
+		      const struct apus_ip_datagram *d, struct apus_dpdk_item *item)
+{
+	const struct apus_dp_addr to = apus_dpdk_addr(&d->to);
+	const bool is_group = apus_dp_addr_is_multicast(&to);
+	const uint8_t place = is_group ? sole_member(pair, &to) : pair->port->by_port[to.port];
+
+	if (APUS_UNLIKELY(place == 0 || place >= APUS_DPDK_PLAIN) &&
+	    (!is_group || !apus_dp_members_find(&pair->port->members, &to)))
+		return false;
+	if (d->buffer_idx >= 0) {
+		/* Relaxed: ours alone so far. */
+		atomic_store_explicit(&pair->assembly_references[d->buffer_idx], 1,
+				      memory_order_relaxed);
+		rte_pktmbuf_free(m);
+	} else if (!is_group && pair->poller && place - 1 == pair->poller->place_idx) {
+		learn_flow(pair->poller, m, d);
+	}
+	if (APUS_LIKELY(place != 0)) {
+		hand_or_drop(pair, place - 1, is_group, item);
+	} else {
+		steer_group(pair, &to, NULL, item);
+		apus_dpdk_hold_drop(pair->port, &item->hold);
+	}
+	return true;
+}
+
+/* The reference of the frame goes with it, or is dropped. True: a queue or a plain UDP port gets it. */
+static bool on_datagram(struct apus_dpdk_pair *pair, uint8_t link, struct rte_mbuf *m,
 			const struct apus_ip_datagram *d)
 {
-	struct apus_dp_addr to = apus_dpdk_addr(&d->to);
-	uint8_t place = pair->port->by_port[to.port];
+	const struct apus_dp_addr to = apus_dpdk_addr(&d->to);
 	struct apus_dpdk_item item = {
 		.bytes = d->payload,
 		.length = d->payload_bytes,
@@ -389,55 +423,53 @@ static bool on_datagram(struct apus_dpdk_pair *pair, struct rte_mbuf *m,
 			 .pair_idx = pair->idx},
 		.from = apus_dpdk_addr(&d->from),
 	};
+	const bool is_plain = APUS_UNLIKELY(pair->port->binding_count) &&
+			      apus_dpdk_plain_deliver(pair, link, &to, &item, m);
 
-	if (d->buffer_idx >= 0) {
-		/* Relaxed: ours alone so far. */
-		atomic_store_explicit(&pair->assembly_references[d->buffer_idx], 1,
-				      memory_order_relaxed);
-		rte_pktmbuf_free(m);
-	}
-	if (apus_dp_addr_is_multicast(&to)) {
-		place = sole_member(pair, &to);
-		if (place != 0) {
-			hand_or_drop(pair, place - 1, 1, &item);
-			return true;
-		}
-		if (steer_group(pair, &to, NULL, &item) == 0)
-			apus_counter_add(&pair->counters.rx_no_queue, 1);
-	} else if (APUS_LIKELY(place != 0 && place != APUS_DPDK_RESERVED)) {
-		if (item.hold.frame && pair->poller && place - 1 == pair->poller->place_idx)
-			learn_flow(pair->poller, m, d);
-		hand_or_drop(pair, place - 1, 0, &item);
+	if (APUS_LIKELY(link == 0) && to_queues(pair, m, d, &item))
 		return true;
-	} else {
+	if (!is_plain) {
 		apus_counter_add(&pair->counters.rx_no_queue, 1);
 		if (!d->multicast)
-			apus_ip_unreachable(pair->ip, d, pair->now);
+			apus_ip_unreachable(pair->engines[link], d, pair->now);
 	}
-	apus_dpdk_hold_drop(pair->port, &item.hold);
-	return false;
+	apus_ip_release(pair->engines[link], d->buffer_idx);
+	rte_pktmbuf_free(m);
+	return is_plain;
+}
+
+static uint16_t vlan_of(const struct rte_mbuf *m)
+{
+	const uint8_t *frame = rte_pktmbuf_mtod(m, const uint8_t *);
+
+	if (m->ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED)
+		return m->vlan_tci;
+	return m->data_len >= RTE_ETHER_HDR_LEN + RTE_VLAN_HLEN &&
+			       apus_ip_get16(frame + 12) == RTE_ETHER_TYPE_VLAN
+		       ? apus_ip_get16(frame + 14)
+		       : 0;
 }
 
 /* Returns whether the engine may have something to send because of it. */
 static bool on_frame(struct apus_dpdk_pair *pair, struct rte_mbuf *m)
 {
+	const uint8_t link = APUS_UNLIKELY(pair->link_count > 1) ? link_of(pair, vlan_of(m)) : 0;
 	struct apus_ip_datagram d;
 
 	apus_counter_add(&pair->counters.rx_bytes, m->pkt_len);
 	/* gVNIC fills at most 4 KiB of a buffer, however large that is. */
 	if (rte_pktmbuf_linearize(m) != 0)
 		apus_counter_add(&pair->counters.rx_segmented, 1);
-	else if (apus_ip_input(pair->ip, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len,
-			       flags_of(pair, m), pair->now, &d) == APUS_IP_UDP)
-		return !on_datagram(pair, m, &d);
-	tell_siblings(pair);
+	else if (apus_ip_input(pair->engines[link], rte_pktmbuf_mtod(m, const uint8_t *),
+			       m->data_len, flags_of(pair, m), pair->now, &d) == APUS_IP_UDP)
+		return !on_datagram(pair, link, m, &d);
+	tell_siblings(pair, link);
 	rte_pktmbuf_free(m);
 	return true;
 }
 
-/* Returns as on_frame() does, and so does the next. */
-static APUS_NOINLINE bool on_frames(struct apus_dpdk_pair *pair, struct rte_mbuf **frames,
-				    uint32_t n)
+/* Returns as on_frame() does, and so do the next two. */
+static bool on_frames(struct apus_dpdk_pair *pair, struct rte_mbuf **frames, uint32_t n)
 {
 	struct apus_dpdk_queue *q = pair->poller;
 	bool answers = false;
@@ -451,6 +483,29 @@ static APUS_NOINLINE bool on_frames(struct apus_dpdk_pair *pair, struct rte_mbuf
 			answers |= on_frame(pair, frames[i]);
 	}
 	return answers;
+}
+
+/* Goes on behind full bursts that concern no caller, such as those of other hosts' groups. It stops at a datagram
+ * for an inbox, whose owner has room for few. */
+static APUS_NOINLINE bool on_bursts(struct apus_dpdk_pair *pair, struct rte_mbuf **frames,
+				    uint32_t n)
+{
+	for (uint32_t seen = n;; seen += n) {
+		bool answers;
+
+		pair->has_handed_over = false;
+		answers = on_frames(pair, frames, n);
+		if (n < APUS_DPDK_BURST || pair->direct_count || pair->has_handed_over)
+			return answers;
+		if (seen >= APUS_DPDK_POLL_FRAMES) {
+			pair->poller->is_behind = true;
+			return answers;
+		}
+		if (answers)
+			apus_dpdk_send_pending(pair);
+		n = rx_burst(pair, frames);
+		apus_counter_add(&pair->counters.rx_frames, n);
+	}
 }
 
 static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q)
@@ -469,7 +524,7 @@ static APUS_ALWAYS_INLINE bool receive(struct apus_dpdk_pair *pair, struct apus_
 	apus_counter_add(&pair->counters.rx_frames, n);
 	if (APUS_LIKELY(n == 1 && expected && follow_flow(pair, q, frames[0], expected)))
 		return false;
-	return on_frames(pair, frames, n);
+	return on_bursts(pair, frames, n);
 }
 
 /* --- turns of the claim --------------------------------------------------------------------------- */
@@ -542,6 +597,17 @@ void apus_dpdk_port_give(struct apus_dp_port *port)
 {
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
 		give(&port->pair[i]);
+}
+
+void apus_dpdk_port_leave_at_exit(struct apus_dp_port *port)
+{
+	for (int ms = 0; !try_claim(port->pair); ms++) {
+		if (ms == EXIT_WAIT_MS)
+			return;
+		usleep(1000);
+	}
+	apus_dpdk_port_leave_all(port);
+	give(port->pair);
 }
 
 /* The pair's mark lies beside the claim; the outbox would be two lines more to fetch. */
@@ -643,13 +709,24 @@ void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns)
 	}
 }
 
+static APUS_NOINLINE bool do_chores(struct apus_dpdk_pair *pair)
+{
+	bool busy = hear_siblings(pair) || hear_copies(pair);
+
+	for (uint32_t link = 1; link < pair->link_count; link++) {
+		busy |= !apus_mono_before(pair->now, apus_ip_due(pair->engines[link]));
+		apus_ip_tick(pair->engines[link], pair->now);
+	}
+	return busy;
+}
+
 /* What a claimed pair does before it receives. Returns whether there may be something to send. */
 static APUS_ALWAYS_INLINE bool keep_house(struct apus_dpdk_pair *pair)
 {
 	bool busy;
 
 	take_returns(pair);
-	busy = APUS_UNLIKELY(pair->has_messengers) && (hear_siblings(pair) || hear_copies(pair));
+	busy = APUS_UNLIKELY(pair->has_chores) && do_chores(pair);
 	if (APUS_UNLIKELY(!apus_mono_before(pair->now, apus_ip_due(pair->ip)))) {
 		apus_ip_tick(pair->ip, pair->now);
 		busy = true;
@@ -733,6 +810,7 @@ static APUS_NOINLINE void poll_unattended(struct apus_dpdk_queue *q)
 
 int apus_dpdk_port_poll(struct apus_dpdk_queue *q, int max, struct apus_dp_rx *out)
 {
+	q->is_behind = false;
 	if (APUS_UNLIKELY(q->port->device.queue_count > 1))
 		poll_unattended(q);
 	return poll_pair(q, q->home, max, out);

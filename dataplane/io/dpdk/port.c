@@ -37,18 +37,25 @@ static bool is_inherited;
 
 /* --- the engine ----------------------------------------------------------------------------------- */
 
-static void fill_engine(const struct apus_dpdk_settings *s, const struct apus_dpdk_device *d,
-			struct apus_ip_config *c)
+static void fill_engine(const struct apus_dpdk_settings *s, const struct apus_dpdk_link *l,
+			const struct apus_dpdk_device *d, struct apus_ip_config *c)
 {
+	const uint32_t igmp = s->igmp_version ? s->igmp_version
+					      : apus_dpdk_host_forced_version(&d->host, AF_INET);
+	const uint32_t mld = s->igmp_version ? 1 + (s->igmp_version == 3)
+					     : apus_dpdk_host_forced_version(&d->host, AF_INET6);
+
 	apus_ip_config_default(c);
 	memcpy(c->mac, d->mac, sizeof(c->mac));
-	memcpy(c->ipv4, s->ipv4, sizeof(c->ipv4));
-	c->ipv4_prefix_bits = s->has_ipv4 ? s->ipv4_bits : c->ipv4_prefix_bits;
-	memcpy(c->ipv4_gateway, s->gateway, sizeof(c->ipv4_gateway));
-	c->ipv6 = s->has_ipv6;
-	memcpy(c->ipv6_global, s->ipv6, sizeof(c->ipv6_global));
-	c->ipv6_prefix_bits = s->has_ipv6 ? s->ipv6_bits : c->ipv6_prefix_bits;
-	c->vlan_id = s->vlan;
+	memcpy(c->ipv4, l->ipv4, sizeof(c->ipv4));
+	c->ipv4_prefix_bits = l->has_ipv4 ? l->ipv4_bits : c->ipv4_prefix_bits;
+	memcpy(c->ipv4_gateway, l->gateway, sizeof(c->ipv4_gateway));
+	c->ipv6 = l->has_ipv6;
+	memcpy(c->ipv6_global, l->ipv6, sizeof(c->ipv6_global));
+	c->ipv6_prefix_bits = l->has_ipv6 ? l->ipv6_bits : c->ipv6_prefix_bits;
+	c->vlan_id = l->vlan;
+	c->igmp_version = igmp ? (uint8_t)igmp : c->igmp_version;
+	c->mld_version = mld ? (uint8_t)mld : c->mld_version;
 	c->mtu_bytes = d->mtu_bytes;
 	c->multicast_ttl = s->multicast_ttl;
 	c->accept_partial_checksums = s->accept_partial_checksums;
@@ -82,12 +89,14 @@ static int set_neighbours(const struct apus_dpdk_settings *s, struct apus_ip *ip
 
 static void note_own(struct apus_dp_port *port)
 {
-	const struct apus_dpdk_settings *s = &port->settings;
+	for (uint32_t i = 0; i < port->settings.link_count; i++) {
+		const struct apus_dpdk_link *l = &port->settings.links[i];
 
-	if (s->has_ipv4)
-		port->own[0] = apus_ip_endpoint_v4(s->ipv4, 0);
-	if (s->has_ipv6)
-		port->own[1] = apus_ip_endpoint_v6(s->ipv6, 0);
+		if (l->has_ipv4)
+			port->own[i][0] = apus_ip_endpoint_v4(l->ipv4, 0);
+		if (l->has_ipv6)
+			port->own[i][1] = apus_ip_endpoint_v6(l->ipv6, 0);
+	}
 }
 
 static void add_setting(const char *name, int family, const uint8_t *address, uint32_t prefix_bits,
@@ -103,28 +112,28 @@ static void add_setting(const char *name, int family, const uint8_t *address, ui
 }
 
 /* The engine says what is wrong with its addresses, but knows no names of settings. */
-static void add_addresses(const struct apus_dpdk_settings *s, char *why, size_t why_bytes)
+static void add_addresses(const struct apus_dpdk_link *l, char *why, size_t why_bytes)
 {
-	if (s->has_ipv4)
-		add_setting("dpdk.address", AF_INET, s->ipv4, s->ipv4_bits, why, why_bytes);
-	if (!apus_ip_all_zero(s->gateway, sizeof(s->gateway)))
-		add_setting("dpdk.gateway", AF_INET, s->gateway, 0, why, why_bytes);
-	if (s->has_ipv6)
-		add_setting("dpdk.ipv6", AF_INET6, s->ipv6, s->ipv6_bits, why, why_bytes);
+	if (l->has_ipv4)
+		add_setting("dpdk.address", AF_INET, l->ipv4, l->ipv4_bits, why, why_bytes);
+	if (!apus_ip_all_zero(l->gateway, sizeof(l->gateway)))
+		add_setting("dpdk.gateway", AF_INET, l->gateway, 0, why, why_bytes);
+	if (l->has_ipv6)
+		add_setting("dpdk.ipv6", AF_INET6, l->ipv6, l->ipv6_bits, why, why_bytes);
 }
 
 static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t why_bytes)
 {
 	struct apus_dpdk_pair *pair = &port->pair[idx];
 	uint32_t count = port->device.queue_count;
-	struct apus_ip_config c;
-	int rc;
+	int rc = 0;
 
 	pair->port = port;
 	pair->idx = idx;
 	pair->device_id = port->device.id;
 	pair->enters_kernel = apus_dpdk_device_enters_kernel(&port->device);
-	pair->has_messengers = count > 1 || port->device.listener_fd >= 0;
+	pair->link_count = (uint8_t)port->settings.link_count;
+	pair->has_chores = count > 1 || port->device.listener_fd >= 0 || pair->link_count > 1;
 	pair->sockets = port->device.sockets[idx];
 	pair->pool = port->device.pools[idx];
 	pair->notices = aligned_alloc(APUS_CACHE_LINE, count * sizeof(pair->notices[0]));
@@ -132,12 +141,17 @@ static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t 
 		return APUS_ENOMEM;
 	for (uint32_t i = 0; i < count; i++)
 		apus_dpdk_ring_init(&pair->notices[i].ring, APUS_DPDK_NOTICES);
-	fill_engine(&port->settings, &port->device, &c);
-	c.sibling_count = count;
-	c.sibling_idx = idx;
-	rc = apus_ip_create(&c, why, why_bytes, &pair->ip);
-	if (rc == APUS_EINVAL && why_bytes)
-		add_addresses(&port->settings, why, why_bytes);
+	for (uint32_t i = 0; i < pair->link_count && rc == 0; i++) {
+		const struct apus_dpdk_link *l = &port->settings.links[i];
+		struct apus_ip_config c;
+
+		fill_engine(&port->settings, l, &port->device, &c);
+		c.sibling_count = count;
+		c.sibling_idx = idx;
+		rc = apus_ip_create(&c, why, why_bytes, &pair->engines[i]);
+		if (rc == APUS_EINVAL && why_bytes)
+			add_addresses(l, why, why_bytes);
+	}
 	return rc == 0 ? set_neighbours(&port->settings, pair->ip, why, why_bytes) : rc;
 }
 
@@ -145,7 +159,7 @@ static int make_pair(struct apus_dp_port *port, uint16_t idx, char *why, size_t 
  * are counted as they come. */
 static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
 {
-	const struct apus_dpdk_settings *s = &port->settings;
+	const struct apus_dpdk_link *l = &port->settings.links[0];
 	char text[INET6_ADDRSTRLEN] = "";
 	uint8_t mac[6];
 
@@ -155,16 +169,17 @@ static int probe(struct apus_dp_port *port, char *why, size_t why_bytes)
 	     i++)
 		apus_dpdk_port_probe(port, PROBE_NS);
 	if (apus_ip_rival(port->pair[0].ip, mac)) {
-		inet_ntop(s->has_ipv4 ? AF_INET : AF_INET6, s->has_ipv4 ? s->ipv4 : s->ipv6, text,
+		inet_ntop(l->has_ipv4 ? AF_INET : AF_INET6, l->has_ipv4 ? l->ipv4 : l->ipv6, text,
 			  sizeof(text));
 		snprintf(why, why_bytes,
 			 "%s: %s is in use on this link, by %02x:%02x:%02x:%02x:%02x:%02x",
-			 s->has_ipv4 ? "dpdk.address" : "dpdk.ipv6", text, mac[0], mac[1], mac[2],
+			 l->has_ipv4 ? "dpdk.address" : "dpdk.ipv6", text, mac[0], mac[1], mac[2],
 			 mac[3], mac[4], mac[5]);
 		return APUS_EEXIST;
 	}
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
-		apus_ip_tick(port->pair[i].ip, apus_mono_now());
+		for (uint32_t link = 0; link < port->settings.link_count; link++)
+			apus_ip_tick(port->pair[i].engines[link], apus_mono_now());
 	return 0;
 }
 
@@ -192,7 +207,8 @@ static void destroy(struct apus_dp_port *port, bool has_device)
 		free(port->place[i].large);
 	}
 	for (uint32_t i = 0; i < port->device.queue_count; i++) {
-		apus_ip_destroy(port->pair[i].ip);
+		for (uint32_t link = 0; link < port->settings.link_count; link++)
+			apus_ip_destroy(port->pair[i].engines[link]);
 		free(port->pair[i].notices);
 	}
 	free(port->members.at);
@@ -239,16 +255,32 @@ static int open_device(struct apus_dp_port *port, const struct apus_dpdk_eal_con
 	return rc;
 }
 
+/* DPDK's memory for the frames that rx.buffers and dpdk.rx_descriptors add. Without huge pages a frame takes whole
+ * pages. AF_PACKET's MTU is not known yet, and with several queues its frames hold whole datagrams. */
+static unsigned frames_mb(const struct apus_dpdk_settings *s, uint32_t hold_count)
+{
+	const uint32_t ring = rte_align32pow2(RTE_MAX(s->rx_descriptors, s->rx_descriptors_least));
+	const uint32_t held = hold_count - 2 * HOLDS_MIN;
+
+	if (s->is_af_packet)
+		return held * (s->queue_count > 1 ? 64 : 20) / 1024;
+	if (s->is_af_xdp)
+		return 0;
+	return (held + (ring > APUS_DPDK_DESCRIPTORS ? ring : 0)) * s->queue_count *
+	       (s->mtu_bytes > RTE_ETHER_MTU ? 13 : 5) / 1024;
+}
+
 static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_config *config,
 		  char *why, size_t why_bytes, struct apus_dp_port **port_out)
 {
-	struct apus_dpdk_eal_config environment = {.extra = config->eal,
-						   .user_count = config->user_count,
-						   .pci = s->is_pci ? s->device : NULL,
-						   .pci_arguments = s->arguments,
-						   .hugepages = s->hugepages,
-						   .more_ports = config->port_count > 1,
-						   .pair_count = s->queue_count};
+	struct apus_dpdk_eal_config environment = {
+		.extra = config->eal,
+		.user_count = config->user_count,
+		.pci = s->is_pci ? s->device : NULL,
+		.pci_arguments = s->arguments,
+		.hugepages = s->hugepages,
+		.more_ports = config->port_count > 1 ? config->port_count - 1 : 0,
+		.pair_count = s->queue_count};
 	struct apus_dp_port *port = aligned_alloc(APUS_CACHE_LINE, sizeof(*port));
 	int rc;
 
@@ -258,6 +290,7 @@ static int create(const struct apus_dpdk_settings *s, const struct apus_dp_port_
 	port->settings = *s;
 	port->references = 1;
 	port->hold_left = 2 * (s->hold_count > HOLDS_MIN ? s->hold_count : HOLDS_MIN);
+	environment.frames_mb = config->user_count ? 0 : frames_mb(s, port->hold_left);
 	rc = open_device(port, &environment, why, why_bytes);
 	if (rc != 0) {
 		free(port);
@@ -292,6 +325,7 @@ static int share(struct apus_dp_port *port, const struct apus_dpdk_settings *s, 
 	struct apus_dpdk_settings same = *s;
 
 	same.hold_count = port->settings.hold_count;
+	same.rx_descriptors_least = port->settings.rx_descriptors_least;
 	same.spares_host = port->settings.spares_host;
 	same.never_attaches = port->settings.never_attaches;
 	same.timestamps = port->settings.timestamps;
@@ -392,6 +426,9 @@ void apus_dpdk_port_close(struct apus_dp_port *port)
 		*at = port->next;
 		apus_dpdk_memif_unwatch(port);
 		apus_dpdk_nic_unwatch(port);
+		apus_dpdk_port_take(port);
+		apus_dpdk_port_leave_all(port);
+		apus_dpdk_port_give(port);
 		apus_dpdk_linger(port);
 		destroy(port, true);
 	}
@@ -410,6 +447,8 @@ __attribute__((destructor(101))) static void finish_ports(void)
 	if (is_inherited || pthread_mutex_timedlock(&apus_dpdk_list_lock, &limit) != 0)
 		return;
 	for (struct apus_dp_port *port = ports; port; port = port->next) {
+		if (apus_dpdk_eal_is_ours())
+			apus_dpdk_port_leave_at_exit(port);
 		apus_dpdk_capture_flush(port);
 		apus_dpdk_linger_at_exit(port);
 	}
@@ -420,15 +459,16 @@ int apus_dpdk_port_netif(struct apus_dp_port *port, uint16_t family,
 			 struct apus_dp_netif *netif_out)
 {
 	const struct apus_dpdk_settings *s = &port->settings;
+	const struct apus_dpdk_link *l = &s->links[0];
 
-	if (family == AF_INET6 ? !s->has_ipv6 : !s->has_ipv4)
+	if (family == AF_INET6 ? !l->has_ipv6 : !l->has_ipv4)
 		return APUS_ENODEV;
 	memset(netif_out, 0, sizeof(*netif_out));
 	snprintf(netif_out->name, sizeof(netif_out->name), "%.15s", s->device);
 	netif_out->ifindex = port->ifindex;
 	netif_out->family = family;
-	memcpy(netif_out->ipv4, s->ipv4, sizeof(s->ipv4));
-	memcpy(netif_out->ipv6, s->ipv6, sizeof(s->ipv6));
+	memcpy(netif_out->ipv4, l->ipv4, sizeof(l->ipv4));
+	memcpy(netif_out->ipv6, l->ipv6, sizeof(l->ipv6));
 	netif_out->mtu_bytes = port->device.mtu_bytes;
 	return 0;
 }

@@ -8,13 +8,16 @@
  *   nic.c     flow rules, the carrier, recovery from a reset or a removal
  *   linger.c  waits for the transmit ring before the device stops
  *   stats.c   counters and warnings; nic_stats.c has those of the driver
- *   plain.c   the buffers that the queues of <apus/udp.h> may hold
+ *   groups.c  joins and leaves multicast groups
+ *   plain.h   the ports of <apus/udp.h>
  *   queue.c   the operations of struct apus_dp_queue
  *
  * Who owns what
  * - A *pair* is one receive and one transmit queue of the device with a pool, an IP engine and
  *   counters of its own. Its *claim*, one word taken by compare-exchange and never waited for on
  *   the data path, owns all that. Who does not get it goes on: the holder works for everybody.
+ * - A *link* is the port on one VLAN, with addresses of its own and an engine in each pair. Queues
+ *   use the first, and plain UDP ports any.
  * - The port's tables of queues, UDP ports and groups are read under any claim and changed under
  *   all of them.
  * - A queue's owner is the holder of its worker's turn. It sends on its *home* pair and polls that,
@@ -53,6 +56,12 @@
 #define APUS_DPDK_PLACES_MAX APUS_DP_PORT_QUEUES_MAX
 /** In by_port: kept for a queue that is about to be opened. */
 #define APUS_DPDK_RESERVED 255
+/** In by_port: a plain UDP port has it. */
+#define APUS_DPDK_PLAIN 254
+/** The table of plain UDP streams has 2 to this power lists. */
+#define APUS_DPDK_BINDING_BITS 12
+/** Most frames that one poll takes while they are for no queue that is waited for. */
+#define APUS_DPDK_POLL_FRAMES (16 * APUS_DPDK_BURST)
 /** Most memberships in groups on one port. */
 #define APUS_DPDK_MEMBERS_MAX (16 * APUS_DP_JOINED_MAX)
 /** Datagrams that a queue has staged and that wait for the claim. */
@@ -99,6 +108,8 @@ struct apus_dpdk_staged {
 	struct apus_dpdk_large *large;
 	uint32_t length;
 	struct apus_dp_addr to;
+	uint16_t from_port;
+	uint8_t link;
 	uint32_t
 		waiting_max; /* it may wait for its neighbour while fewer datagrams of its queue do */
 };
@@ -116,9 +127,6 @@ struct apus_dpdk_channel {
 	struct apus_dpdk_item *inbox_items;
 	struct rte_mbuf **returned;
 	bool has_news; /* the claim's: the inbox was filled, and the owner may sleep */
-	bool is_plain; /* constant; the next two are the claim's, and only for such a queue */
-	uint32_t plain_frames; /* handed over so far */
-	struct apus_counter plain_overflows;
 };
 
 struct apus_dpdk_queue {
@@ -136,9 +144,8 @@ struct apus_dpdk_queue {
 	struct rte_flow *flow[2];          /* rules for its UDP port, IPv4 and IPv6; NULL: none */
 	struct apus_dpdk_place *place;
 	uint8_t place_idx;
-	bool loop; /* multicast is heard by this process too */
-	bool is_plain;
-	struct apus_ip_endpoint source; /* of its groups; family 0: any */
+	bool loop;     /* multicast is heard by this process too */
+	bool is_plain; /* it polls and sends for plain UDP ports, and gets no datagram itself */
 
 	/* The owner's. */
 	uint32_t limit; /* datagrams it may hold, and as many in the inbox */
@@ -148,6 +155,9 @@ struct apus_dpdk_queue {
 	uint32_t late_count;         /* released, but the returns were full */
 	uint32_t *late_tokens;
 	bool starved;
+	bool is_behind;      /* its last poll has left frames in the device, and brought nothing */
+	uint8_t link;        /* of what it sends */
+	uint32_t arrivals;   /* datagrams that its poll has brought for plain UDP ports */
 	uint32_t next_inbox; /* the pair whose inbox is emptied first */
 	struct apus_quick_clock clock;
 	uint32_t frame_payload_bytes[2]; /* what fits one frame, IPv4 and IPv6 */
@@ -204,6 +214,7 @@ struct apus_dpdk_port_counters {
 struct apus_dpdk_notices {
 	struct apus_dpdk_ring ring;
 	struct apus_ip_notice items[APUS_DPDK_NOTICES];
+	uint8_t links[APUS_DPDK_NOTICES];
 };
 
 struct apus_dpdk_pair {
@@ -216,12 +227,16 @@ struct apus_dpdk_pair {
 	uint16_t idx;
 	uint16_t device_id; /* these two as in the port's device, which is a page away */
 	bool enters_kernel;
-	bool is_deaf;                  /* the device must not be used */
-	bool has_messengers;           /* other pairs or the NIC thread leave it something */
-	struct apus_dpdk_xsk *sockets; /* NULL: a driver of DPDK moves the frames */
+	bool is_deaf; /* the device must not be used */
+	bool has_chores; /* other pairs or the NIC thread leave it something, or it has several links */
+	uint8_t link_count;
+	struct apus_dpdk_xsk *sockets;          /* NULL: a driver of DPDK moves the frames */
 	struct apus_dpdk_capture_ring *capture; /* capture.h; NULL: none */
 	struct rte_mempool *pool;
-	struct apus_ip *ip;
+	union {
+		struct apus_ip *ip; /* the first */
+		struct apus_ip *engines[APUS_DP_PORT_LINKS_MAX];
+	};
 	struct apus_dpdk_notices *notices; /* from each pair */
 	/* Of the queue in each place, or NULL; written under all claims. Kept here so that a poll
 	 * reads no line that another worker writes. */
@@ -235,6 +250,7 @@ struct apus_dpdk_pair {
 	uint8_t *ready_payload; /* where that datagram goes */
 	struct rte_mbuf *kept;  /* the last frame sent with `prepared`, to be used again; or NULL */
 	bool has_news;          /* one of its channels has */
+	bool has_handed_over;   /* the burst had a datagram for an inbox, or for the poller */
 	struct apus_ip_prepared prepared;
 	struct apus_dpdk_queue *poller; /* whose owner polls, or NULL; its datagrams go to: */
 	struct apus_dp_rx *direct;
@@ -253,6 +269,7 @@ struct apus_dpdk_pair {
 
 /** A frame of kernel/listener.h. */
 struct apus_dpdk_copy {
+	uint16_t vlan;
 	uint32_t length;
 	uint8_t bytes[RTE_ETHER_MAX_LEN];
 };
@@ -279,13 +296,16 @@ struct apus_dpdk_nic {
 struct apus_dp_port {
 	struct apus_dpdk_pair pair[APUS_DPDK_QUEUES_MAX]; /* device.queue_count of them */
 	struct apus_dpdk_device device;
-	struct apus_ip_endpoint own[2]; /* our IPv4 and IPv6 address, port 0; family 0: none */
+	/* Our IPv4 and IPv6 address on each link, port 0; family 0: none. */
+	struct apus_ip_endpoint own[APUS_DP_PORT_LINKS_MAX][2];
 
 	/* Read under any claim, written under all. */
 	uint32_t queue_count; /* places in use are below it */
 	struct apus_dpdk_queue *queue[APUS_DPDK_PLACES_MAX];
 	struct apus_dp_members members; /* owned by places */
-	uint8_t by_port[65536];         /* place + 1, 0: nobody, or APUS_DPDK_RESERVED */
+	uint8_t by_port[65536]; /* place + 1, 0: nobody, APUS_DPDK_PLAIN or APUS_DPDK_RESERVED */
+	uint32_t binding_count;
+	struct apus_dpdk_binding *bindings[1 << APUS_DPDK_BINDING_BITS]; /* plain.h */
 	struct apus_dpdk_place place[APUS_DPDK_PLACES_MAX];
 
 	/* Creation time, under the list's lock. */
@@ -315,6 +335,8 @@ void apus_dpdk_port_attend(struct apus_dp_port *port);
 /** Before the port is listed: sends the first engine's probes and hands it what arrives on any
  *  pair, for up to so long or until somebody has claimed our address. */
 void apus_dpdk_port_probe(struct apus_dp_port *port, int64_t ns);
+/** Leaves all groups as the process ends. It gives up if the first pair's claim stays taken. */
+void apus_dpdk_port_leave_at_exit(struct apus_dp_port *port);
 /** Under all claims: takes back the buffers that a queue has in its rings and its hands. */
 void apus_dpdk_port_reclaim(struct apus_dpdk_queue *q);
 /** Owner of q, to send without a detour: takes the home pair's claim if it is free and q has
@@ -386,6 +408,11 @@ void apus_dpdk_queue_unmap(struct apus_dp_queue *queue, struct apus_dp_region *r
 /** queue.c; see plugin.h. */
 int apus_dpdk_queue_open(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
 			 char *why, size_t why_bytes, struct apus_dp_queue **queue_out);
+/** The same for a queue with `is_plain`. */
+int apus_dpdk_queue_open_plain(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
+			       char *why, size_t why_bytes, struct apus_dpdk_queue **queue_out);
+/** Makes the descriptor of a queue readable. */
+void apus_dpdk_queue_raise(struct apus_dpdk_queue *q);
 
 static inline void apus_dpdk_queue_count(struct apus_dpdk_queue *q, const struct apus_dp_rx *rx)
 {
@@ -449,15 +476,31 @@ static inline struct apus_dp_addr apus_dpdk_addr(const struct apus_ip_endpoint *
 	return a;
 }
 
-/* ---- plain.c ---- */
+/* ---- groups.c ---- */
 
-/** The datagrams that can wait in a lone plain queue. Under a claim, like the next call. */
-uint32_t apus_dpdk_plain_length_max(const struct apus_dp_port *port);
-/** True if the plain queue of a channel may hold one more datagram. */
-bool apus_dpdk_plain_has_room(const struct apus_dpdk_pair *pair, const struct apus_dpdk_channel *c,
-			      const struct apus_dpdk_hold *hold);
-/** `overflows` of struct apus_dp_queue_ops. */
-uint64_t apus_dpdk_plain_overflows(struct apus_dp_queue *queue);
+/** Join and leave a group for a source, or for all with family 0, and report that at once. Under all claims.
+ *  A join returns as apus_ip_join(). */
+int apus_dpdk_port_join(struct apus_dp_port *port, uint8_t link, const struct apus_dp_addr *group,
+			const struct apus_dp_addr *source);
+void apus_dpdk_port_leave(struct apus_dp_port *port, uint8_t link, const struct apus_dp_addr *group,
+			  const struct apus_dp_addr *source);
+/** Leaves all groups for good, and sends every report that is due for that. Under the first pair's claim. */
+void apus_dpdk_port_leave_all(struct apus_dp_port *port);
+
+/* ---- plain.c, plain_bind.c ---- */
+
+/** The plug-in's plain_open. */
+int apus_dpdk_plain_open(struct apus_dp_port *port, const struct apus_dp_queue_config *config,
+			 char *why, size_t why_bytes, struct apus_dp_plain_net **net_out);
+/** Returns a stream that gets datagrams to this destination, or NULL. Under a claim, like the next call. */
+struct apus_dpdk_binding *apus_dpdk_plain_find(struct apus_dp_port *port, uint8_t link,
+					       const struct apus_dp_addr *to);
+/** Copies a datagram to all such streams, and returns false if there is none. `frame` has its stamp, or is NULL. */
+bool apus_dpdk_plain_deliver(struct apus_dpdk_pair *pair, uint8_t link,
+			     const struct apus_dp_addr *to, const struct apus_dpdk_item *item,
+			     const struct rte_mbuf *frame);
+/** The part of apus_dpdk_nic_program() for the streams. */
+void apus_dpdk_plain_program(struct apus_dp_port *port);
 
 /* ---- linger.c ---- */
 

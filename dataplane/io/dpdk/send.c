@@ -127,7 +127,7 @@ static void set_offloads(struct rte_mbuf *m, const struct apus_ip_frame *f, uint
 }
 
 /* The frames of a datagram, each put together in a buffer of the pair's. */
-static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip_send *send)
+static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip *ip, struct apus_ip_send *send)
 {
 	struct apus_ip_frame f = {0};
 
@@ -138,7 +138,7 @@ static void send_copied(struct apus_dpdk_pair *pair, struct apus_ip_send *send)
 		if (!m)
 			return;
 		at = rte_pktmbuf_mtod(m, uint8_t *);
-		(void)apus_ip_send_next(pair->ip, send, at, &f);
+		(void)apus_ip_send_next(ip, send, at, &f);
 		/* The pool may have less room than the MTU, if the device's arguments say so. */
 		if (!rte_pktmbuf_append(m, (uint16_t)(f.header_bytes + f.payload_bytes))) {
 			apus_counter_add(&pair->counters.tx_no_buffer, 1);
@@ -190,7 +190,7 @@ static void send_attached(struct apus_dpdk_pair *pair, struct apus_ip_send *send
 static void send_local(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q,
 		       const struct apus_dpdk_staged *s, const uint8_t *payload)
 {
-	struct apus_ip_endpoint from = pair->port->own[s->to.family == AF_INET6];
+	struct apus_ip_endpoint from = pair->port->own[s->link][s->to.family == AF_INET6];
 	struct apus_dpdk_item item = {
 		.bytes = payload,
 		.length = s->length,
@@ -201,10 +201,16 @@ static void send_local(struct apus_dpdk_pair *pair, struct apus_dpdk_queue *q,
 	};
 	uint32_t n;
 
-	from.port = q->q.unicast_port;
+	from.port = s->from_port;
 	item.from = apus_dpdk_addr(&from);
-	n = apus_dpdk_steer(pair, &s->to, q, &item);
+	n = apus_dpdk_plain_deliver(pair, s->link, &s->to, &item, NULL);
+	n += s->link == 0 ? apus_dpdk_steer(pair, &s->to, q, &item) : 0;
 	apus_counter_add(&pair->counters.local, n);
+}
+
+static bool is_for_many(const struct apus_ip *ip, const struct apus_ip_endpoint *to)
+{
+	return apus_ip_is_multicast(to) || apus_ip_is_broadcast(ip, to);
 }
 
 static bool is_heard_here(const struct apus_dpdk_queue *q, const struct apus_dp_addr *group)
@@ -214,7 +220,7 @@ static bool is_heard_here(const struct apus_dpdk_queue *q, const struct apus_dp_
 	for (uint32_t i = apus_dp_members_seek(all, group); apus_dp_members_is(all, i, group); i++)
 		if (all->at[i].owner != q->place_idx)
 			return true;
-	return false;
+	return q->port->binding_count && apus_dpdk_plain_find(q->port, q->link, group);
 }
 
 /* A driver may keep a whole chain for each descriptor, and frees only when it is given more: chains
@@ -237,22 +243,23 @@ __attribute__((noinline)) static enum apus_dpdk_gathered send_anywhere(struct ap
 								       const struct apus_dp_tx *tx)
 {
 	struct apus_dpdk_pair *pair = q->home;
+	struct apus_ip *ip = pair->engines[q->link];
 	struct apus_ip_endpoint to = apus_dpdk_endpoint(&tx->to);
 	uint32_t length = apus_dpdk_length(tx);
 	struct apus_ip_send send;
 	int rc;
 
-	if (length > APUS_DP_DATAGRAM_MAX_BYTES || apus_ip_is_own(pair->ip, &to) ||
-	    (apus_ip_is_multicast(&to) && q->loop && is_heard_here(q, &tx->to)))
+	if (length > APUS_DP_DATAGRAM_MAX_BYTES || apus_ip_is_own(ip, &to) ||
+	    (is_for_many(ip, &to) && q->loop && is_heard_here(q, &tx->to)))
 		return APUS_DPDK_COMPOSE;
-	rc = apus_ip_try_send(pair->ip, &to, q->q.unicast_port, tx->iov, tx->iov_count, true,
-			      pair->now, &send);
+	rc = apus_ip_try_send(ip, &to, q->q.unicast_port, tx->iov, tx->iov_count, true, pair->now,
+			      &send);
 	if (rc == APUS_IP_WAIT)
 		return APUS_DPDK_WAIT;
 	if (rc == 0 && may_attach(q, tx, length))
 		send_attached(pair, &send, tx->ticket);
 	else if (rc == 0)
-		send_copied(pair, &send);
+		send_copied(pair, ip, &send);
 	else if (rc != APUS_EAGAIN)
 		apus_counter_add(&pair->counters.tx_refused, 1);
 	apus_counter_add(&q->q.counters.tx_bytes, length);
@@ -278,7 +285,7 @@ enum apus_dpdk_gathered apus_dpdk_send_gathered(struct apus_dpdk_queue *q,
 		pair->spare = take_frame(pair);
 	m = pair->spare;
 	if (!m || tx->iov_count != 1 || tx->iov[0].iov_len > SHORT_MAX_BYTES ||
-	    !apus_ip_send_again(pair->ip, &to, q->q.unicast_port, tx->iov, pair->now,
+	    !apus_ip_send_again(pair->engines[q->link], &to, q->q.unicast_port, tx->iov, pair->now,
 				rte_pktmbuf_mtod(m, uint8_t *), &f))
 		return send_anywhere(q, tx);
 	pair->spare = NULL;
@@ -375,19 +382,20 @@ bool apus_dpdk_send_ready(struct apus_dpdk_queue *q, struct apus_dp_rest rest, u
 void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_staged *s)
 {
 	struct apus_dpdk_pair *pair = q->home;
+	struct apus_ip *ip = pair->engines[s->link];
 	const uint8_t *payload = s->frame ? rte_pktmbuf_mtod(s->frame, uint8_t *) : s->large->bytes;
 	struct apus_ip_endpoint to = apus_dpdk_endpoint(&s->to);
 	struct apus_dpdk_hold hold = {
 		.frame = s->frame, .large = s->large, .assembly_idx = -1, .pair_idx = pair->idx};
 	struct iovec part = {(void *)(uintptr_t)payload, s->length};
-	bool own = apus_ip_is_own(pair->ip, &to);
+	bool own = apus_ip_is_own(ip, &to);
 	struct apus_ip_send send;
 	int rc = APUS_EAGAIN;
 
-	if (own || (q->loop && apus_ip_is_multicast(&to)))
+	if (own || (q->loop && is_for_many(ip, &to)))
 		send_local(pair, q, s, payload);
 	if (!own && !(s->to.marks & APUS_DP_HOST_ONLY))
-		rc = apus_ip_try_send(pair->ip, &to, q->q.unicast_port, &part, 1,
+		rc = apus_ip_try_send(ip, &to, s->from_port, &part, 1,
 				      q->waiting_count < s->waiting_max, pair->now, &send);
 	if (rc == APUS_IP_WAIT) {
 		q->waiting[q->waiting_count++] = *s;
@@ -395,7 +403,7 @@ void apus_dpdk_send_composed(struct apus_dpdk_queue *q, const struct apus_dpdk_s
 		return;
 	}
 	if (rc == 0)
-		send_copied(pair, &send);
+		send_copied(pair, ip, &send);
 	else if (rc != APUS_EAGAIN)
 		apus_counter_add(&pair->counters.tx_refused, 1);
 	apus_dpdk_hold_drop(pair->port, &hold);
@@ -422,14 +430,13 @@ static APUS_COLD void send_all_waiting(struct apus_dpdk_pair *pair)
 			apus_dpdk_send_waiting(pair->port->queue[i], true);
 }
 
-void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
+static void send_of_engine(struct apus_dpdk_pair *pair, struct apus_ip *ip)
 {
 	struct apus_ip_send send;
 	const uint8_t *frame;
 	uint32_t bytes;
 
-	pair->ready_for = NULL;
-	while ((frame = apus_ip_next_control(pair->ip, &bytes))) {
+	while ((frame = apus_ip_next_control(ip, &bytes))) {
 		struct rte_mbuf *m = own_frame(pair);
 		char *at = m ? rte_pktmbuf_append(m, (uint16_t)bytes) : NULL;
 
@@ -440,10 +447,17 @@ void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
 			rte_pktmbuf_free(m);
 		}
 	}
-	while (apus_ip_next_parked(pair->ip, pair->now, &send))
-		send_copied(pair, &send);
-	if (APUS_UNLIKELY(pair->has_waiting) && apus_ip_take_wait_end(pair->ip))
+	while (apus_ip_next_parked(ip, pair->now, &send))
+		send_copied(pair, ip, &send);
+	if (APUS_UNLIKELY(pair->has_waiting) && apus_ip_take_wait_end(ip))
 		send_all_waiting(pair);
+}
+
+void apus_dpdk_send_pending(struct apus_dpdk_pair *pair)
+{
+	pair->ready_for = NULL;
+	for (uint32_t link = 0; link < pair->link_count; link++)
+		send_of_engine(pair, pair->engines[link]);
 	if (pair->tx_count)
 		tx_flush(pair);
 	if (!pair->spare)

@@ -101,34 +101,45 @@ static bool parse_device(const char *text, struct apus_dpdk_settings *s)
 	return s->is_pci || (strncmp(s->device, "net_", 4) == 0 && !strchr(s->device, '='));
 }
 
-/* The setting that does not parse, or NULL. */
+/* These two return the setting that does not parse, or NULL. */
+static const char *parse_link(const struct apus_dp_port_vlan *c, struct apus_dpdk_link *l)
+{
+	l->vlan = (uint16_t)c->vlan;
+	l->has_ipv4 = c->address[0] != '\0';
+	l->has_ipv6 = c->ipv6[0] != '\0';
+	if (l->has_ipv4 && !parse_prefix(AF_INET, c->address, l->ipv4, &l->ipv4_bits))
+		return "dpdk.address: not of the form 10.0.0.1/24 (IPv6 is dpdk.ipv6)";
+	if (l->has_ipv6 && !parse_prefix(AF_INET6, c->ipv6, l->ipv6, &l->ipv6_bits))
+		return "dpdk.ipv6: not of the form fd00::1/64";
+	if (!l->has_ipv4 && !l->has_ipv6)
+		return "dpdk.address: is needed";
+	if (c->gateway[0] && !l->has_ipv4)
+		return "dpdk.gateway: needs dpdk.address";
+	if (c->gateway[0] && inet_pton(AF_INET, c->gateway, l->gateway) != 1)
+		return "dpdk.gateway: not of the form 10.0.0.254";
+	return c->vlan > 4094 ? "dpdk.vlan: above 4094" : NULL;
+}
+
 static const char *parse_all(const struct apus_dp_port_config *c, struct apus_dpdk_settings *s)
 {
+	const char *fault = parse_link(
+		&(struct apus_dp_port_vlan){c->vlan, c->address, c->gateway, c->ipv6}, s->links);
+
 	s->has_mac = c->mac[0] != '\0';
-	s->has_ipv4 = c->address[0] != '\0';
-	s->has_ipv6 = c->ipv6[0] != '\0';
 	if (!parse_device(c->device, s))
 		return "dpdk.port: no PCI address and no virtual device of the form net_NAME,KEY=VALUE,…";
-	if (s->has_ipv4 && !parse_prefix(AF_INET, c->address, s->ipv4, &s->ipv4_bits))
-		return "dpdk.address: not of the form 10.0.0.1/24 (IPv6 is dpdk.ipv6)";
-	if (s->has_ipv6 && !parse_prefix(AF_INET6, c->ipv6, s->ipv6, &s->ipv6_bits))
-		return "dpdk.ipv6: not of the form fd00::1/64";
-	if (!s->has_ipv4 && !s->has_ipv6)
-		return "dpdk.address: is needed";
-	if (c->gateway[0] && !s->has_ipv4)
-		return "dpdk.gateway: needs dpdk.address";
-	if (c->gateway[0] && inet_pton(AF_INET, c->gateway, s->gateway) != 1)
-		return "dpdk.gateway: not of the form 10.0.0.254";
+	for (s->link_count = 1; !fault && s->link_count <= c->vlan_count; s->link_count++)
+		fault = parse_link(&c->vlans[s->link_count - 1], &s->links[s->link_count]);
+	if (fault)
+		return fault;
 	if (s->has_mac && !parse_mac(c->mac, s->mac))
 		return "dpdk.mac: not a unicast address of the form 02:00:00:00:00:01";
-	if (c->neighbours[0] && (!s->has_ipv4 || !parse_neighbours(c->neighbours, s)))
+	if (c->neighbours[0] && (!s->links[0].has_ipv4 || !parse_neighbours(c->neighbours, s)))
 		return "dpdk.neighbours: not of the form 10.0.0.2=02:00:00:00:00:02,…";
 	if (c->capture && strlen(c->capture) >= sizeof(s->capture))
 		return "dpdk.capture: the path has more than 1023 bytes";
 	if (c->queue_count < 1 || c->queue_count > 16)
 		return "dpdk.queues: 1…16";
-	if (c->vlan > 4094)
-		return "dpdk.vlan: above 4094";
 	if (c->multicast_ttl > 255)
 		return "multicast.ttl: above 255";
 	return NULL;
@@ -147,7 +158,8 @@ int apus_dpdk_settings_parse(const struct apus_dp_port_config *config, char *why
 	}
 	snprintf(out->capture, sizeof(out->capture), "%s", config->capture ? config->capture : "");
 	out->capture_bytes = *out->capture ? config->capture_bytes : 0;
-	out->vlan = (uint16_t)config->vlan;
+	out->igmp_version = config->igmp_version;
+	out->rx_descriptors_least = config->rx_descriptors_least;
 	out->mtu_bytes = config->mtu_bytes;
 	out->multicast_ttl = (uint8_t)config->multicast_ttl;
 	out->accept_partial_checksums = config->accept_partial_checksums;

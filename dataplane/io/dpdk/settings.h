@@ -18,19 +18,26 @@ struct apus_dpdk_neighbour {
 	uint8_t mac[6];
 };
 
+/** A port's addresses on one VLAN. */
+struct apus_dpdk_link {
+	uint16_t vlan; /* 0: untagged */
+	bool has_ipv4, has_ipv6;
+	uint8_t ipv4[4], gateway[4], ipv6[16];
+	uint8_t ipv4_bits, ipv6_bits;
+};
+
 struct apus_dpdk_settings {
 	char device[APUS_DPDK_DEVICE_BYTES + 1]; /* its name: what stands before the first comma */
 	char arguments[APUS_DPDK_DEVICE_BYTES + 1]; /* what stands behind it */
 	char capture[APUS_DPDK_DEVICE_BYTES + 1];   /* a path; "": none */
 	uint32_t capture_bytes;
 	bool is_pci, is_af_xdp, is_af_packet;
-	bool has_mac, has_ipv4, has_ipv6;
+	bool has_mac;
 	uint8_t mac[6];
-	uint8_t ipv4[4], gateway[4], ipv6[16];
-	uint8_t ipv4_bits, ipv6_bits;
+	struct apus_dpdk_link links[APUS_DP_PORT_LINKS_MAX]; /* DDS uses the first */
+	uint32_t link_count;
 	struct apus_dpdk_neighbour neighbour[APUS_DPDK_NEIGHBOURS_MAX];
 	uint32_t neighbour_count;
-	uint16_t vlan;
 	uint32_t mtu_bytes; /* 0: the device's */
 	uint8_t multicast_ttl;
 	uint8_t timestamps; /* enum apus_dp_timestamps */
@@ -39,6 +46,8 @@ struct apus_dpdk_settings {
 	uint32_t hold_count;
 	uint32_t queue_count;    /* 1…16 */
 	uint32_t rx_descriptors; /* 0: a default */
+	uint32_t rx_descriptors_least;
+	uint32_t igmp_version; /* 0: the interface's */
 };
 
 /** Parses. Returns 0 or APUS_EINVAL with a sentence in `why` (never NULL); *out is undefined then. The same texts

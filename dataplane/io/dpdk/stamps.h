@@ -27,7 +27,29 @@ struct apus_dpdk_stamps {
 	struct apus_dpdk_nic_clock clock;
 };
 
+/** What a frame says about its reception. */
+struct apus_dpdk_stamp {
+	int64_t polled_ns;
+	uint64_t value; /* the NIC's ticks, or the XDP program's time */
+	uint8_t clock;  /* enum apus_dp_timestamps: who took `value` */
+};
+
+struct apus_dpdk_time {
+	int64_t ns;
+	uint8_t clock;
+};
+
 struct apus_dpdk_queue;
+struct rte_mbuf;
+
+/** Reads the stamp of a frame for a queue; `frame` may be NULL. Any thread may, but only the queue's owner
+ *  learns about the NIC's clock from it. */
+struct apus_dpdk_stamp apus_dpdk_stamps_take(struct apus_dpdk_queue *q,
+					     const struct rte_mbuf *frame, bool is_owner,
+					     int64_t now_ns);
+/** The best monotonic time for a stamp. For the queue's owner. */
+struct apus_dpdk_time apus_dpdk_stamps_time(struct apus_dpdk_queue *q,
+					    struct apus_dpdk_stamp stamp);
 
 /** Makes a new queue deliver reception times, unless they are off. */
 void apus_dpdk_stamps_attach(struct apus_dpdk_queue *q, enum apus_dp_timestamps source);

@@ -52,7 +52,8 @@ static uint64_t sum_of_engines(const struct apus_dp_port *port, enum apus_ip_cou
 	uint64_t sum = 0;
 
 	for (uint32_t i = 0; i < port->device.queue_count; i++)
-		sum += apus_ip_count_get(port->pair[i].ip, counter);
+		for (uint32_t link = 0; link < port->settings.link_count; link++)
+			sum += apus_ip_count_get(port->pair[i].engines[link], counter);
 	return sum;
 }
 
@@ -226,7 +227,8 @@ static bool find_warning(struct apus_dp_port *port, char *text_out, size_t text_
 			text_out, text_bytes,
 			"dpdk.vlan: the filter of %s refuses VLAN %u (%s), so its frames may not arrive; "
 			"allow that VLAN on the host",
-			port->device.name, port->device.vlan, strerror(-port->device.vlan_error));
+			port->device.name, port->device.refused_vlan,
+			strerror(-port->device.vlan_error));
 		return true;
 	}
 	if (!advice && port->device.quirks.needs_timers && port->device.timer_lcore == LCORE_ID_ANY)

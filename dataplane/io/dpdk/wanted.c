@@ -12,7 +12,7 @@
 #define ADDED_MAX 3
 
 struct apus_dpdk_destination {
-	struct apus_dp_addr address;
+	struct apus_dpdk_target target;
 	uint32_t users;
 	struct rte_flow *rule;
 };
@@ -92,14 +92,15 @@ static struct rte_ether_addr mac_of(const struct apus_dp_addr *group)
 /* An own address needs the queries for all hosts. With IPv6 it also needs the solicitations for
  * itself and for the link-local address, which ends as the MAC does. */
 static void add_macs(struct apus_dpdk_wanted *w, const struct apus_dpdk_device *d,
-		     const struct apus_dp_addr *a)
+		     const struct apus_dpdk_target *target)
 {
+	const struct apus_dp_addr *a = &target->address;
 	const uint8_t *ends[] = {a->ip + 13, d->mac + 3};
 
-	if (apus_dp_addr_is_multicast(a)) {
+	if (apus_dp_addr_is_multicast(a))
 		add_mac(w, d, mac_of(a));
+	if (!target->is_own)
 		return;
-	}
 	add_mac(w, d, mac_of(&(struct apus_dp_addr){.family = a->family, .ip[15] = 1}));
 	for (int i = 0; i < 2 && a->family == AF_INET6; i++)
 		add_mac(w, d,
@@ -110,41 +111,42 @@ static void add_macs(struct apus_dpdk_wanted *w, const struct apus_dpdk_device *
 /* --- destinations --------------------------------------------------------------------------------- */
 
 static struct apus_dpdk_destination *find(const struct apus_dpdk_wanted *w,
-					  const struct apus_dp_addr *address)
+					  const struct apus_dpdk_target *target)
 {
 	for (uint32_t i = 0; i < w->count; i++)
-		if (apus_dp_addr_equal(&w->destinations[i].address, address))
+		if (apus_dp_addr_equal(&w->destinations[i].target.address, &target->address) &&
+		    w->destinations[i].target.vlan == target->vlan)
 			return &w->destinations[i];
 	return NULL;
 }
 
 static bool acquire(struct apus_dpdk_wanted *w, const struct apus_dpdk_device *d,
-		    const struct apus_dp_addr *address)
+		    const struct apus_dpdk_target *target)
 {
-	struct apus_dpdk_destination *known = find(w, address);
+	struct apus_dpdk_destination *known = find(w, target);
 	struct rte_flow *rule;
 
 	if (known) {
 		known->users++;
 		return true;
 	}
-	rule = d->is_isolated ? apus_dpdk_flow_admit(d, address) : NULL;
-	if (d->is_isolated ? !rule : !apus_dpdk_filter_set(&d->filter, address, true)) {
+	rule = d->is_isolated ? apus_dpdk_flow_admit(d, target) : NULL;
+	if (d->is_isolated ? !rule : !apus_dpdk_filter_set(&d->filter, target, true)) {
 		w->was_refused = true;
 		return false;
 	}
-	w->destinations[w->count++] = (struct apus_dpdk_destination){*address, 1, rule};
+	w->destinations[w->count++] = (struct apus_dpdk_destination){*target, 1, rule};
 	return true;
 }
 
 static bool release(struct apus_dpdk_wanted *w, const struct apus_dpdk_device *d,
-		    const struct apus_dp_addr *address)
+		    const struct apus_dpdk_target *target)
 {
-	struct apus_dpdk_destination *known = find(w, address);
+	struct apus_dpdk_destination *known = find(w, target);
 
 	if (known && --known->users == 0) {
 		apus_dpdk_flow_destroy(d, known->rule);
-		apus_dpdk_filter_set(&d->filter, address, false);
+		apus_dpdk_filter_set(&d->filter, target, false);
 		*known = w->destinations[--w->count];
 	}
 	return known;
@@ -171,31 +173,30 @@ static bool reserve(struct apus_dpdk_wanted *w)
 
 /* Fragments have no UDP port, so each group also has an entry with port 0. */
 bool apus_dpdk_wanted_add(struct apus_dpdk_wanted *w, const struct apus_dpdk_device *d,
-			  const struct apus_dp_addr *address)
+			  struct apus_dpdk_target target)
 {
-	struct apus_dp_addr any_port = *address;
+	struct apus_dpdk_target any_port = target;
 
-	any_port.port = 0;
+	any_port.address.port = 0;
 	if (!reserve(w) || !acquire(w, d, &any_port))
 		return false;
-	if (!acquire(w, d, address)) {
+	if (!acquire(w, d, &target)) {
 		release(w, d, &any_port);
 		return false;
 	}
-	add_macs(w, d, address);
+	add_macs(w, d, &target);
 	return true;
 }
 
 void apus_dpdk_wanted_remove(struct apus_dpdk_wanted *w, const struct apus_dpdk_device *d,
-			     const struct apus_dp_addr *group)
+			     struct apus_dpdk_target target)
 {
-	struct apus_dp_addr any_port = *group;
-
-	any_port.port = 0;
-	if (!release(w, d, group))
+	if (!release(w, d, &target))
 		return;
-	release(w, d, &any_port);
-	remove_mac(w, d, mac_of(group));
+	target.address.port = 0;
+	release(w, d, &target);
+	if (apus_dp_addr_is_multicast(&target.address))
+		remove_mac(w, d, mac_of(&target.address));
 }
 
 void apus_dpdk_wanted_clear(struct apus_dpdk_wanted *w, const struct apus_dpdk_device *d)

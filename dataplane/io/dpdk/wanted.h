@@ -22,13 +22,13 @@ struct apus_dpdk_wanted {
 	bool was_refused;      /* a filter has refused a destination */
 };
 
-/** Adds a user of the port's own address (UDP port 0), or of a group at a UDP port. Returns false,
+/** Adds a user of the port's own address (UDP port 0), or of a group or broadcast at a UDP port. Returns false,
  *  and adds nothing, if a filter is full or no memory is left. */
 bool apus_dpdk_wanted_add(struct apus_dpdk_wanted *wanted, const struct apus_dpdk_device *device,
-			  const struct apus_dp_addr *address);
-/** Removes a user of a group, if the group has one. */
+			  struct apus_dpdk_target target);
+/** Removes a user of a group or broadcast, if it has one. */
 void apus_dpdk_wanted_remove(struct apus_dpdk_wanted *wanted, const struct apus_dpdk_device *device,
-			     const struct apus_dp_addr *group);
+			     struct apus_dpdk_target target);
 /** Forgets all, before the device is reset or closed. A zeroed struct is empty too. */
 void apus_dpdk_wanted_clear(struct apus_dpdk_wanted *wanted, const struct apus_dpdk_device *device);
 

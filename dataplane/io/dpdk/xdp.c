@@ -54,8 +54,8 @@ static int attach(const struct apus_dpdk_settings *s, struct apus_dpdk_device *d
 	int rc;
 
 	apus_dpdk_argument(s->arguments, "xdp_prog=", file, sizeof(file));
-	rc = apus_dpdk_filter_open(&d->filter, (int)d->host.ifindex, d->host.queues[0], s->vlan,
-				   file, s->timestamps != APUS_DP_TIMESTAMPS_OFF);
+	rc = apus_dpdk_filter_open(&d->filter, (int)d->host.ifindex, d->host.queues[0], file,
+				   s->timestamps != APUS_DP_TIMESTAMPS_OFF);
 	if (rc == 0)
 		return 0;
 	if (blames_mtu(&d->host, rc, why, why_bytes))
@@ -107,7 +107,7 @@ static uint32_t fill_frames(uint32_t ring_frames)
 static void size_pools(struct apus_dpdk_device *d, uint32_t socket_count, uint32_t frame_count)
 {
 	const uint32_t frame_bytes = d->mtu_bytes + RTE_ETHER_HDR_LEN + RTE_VLAN_HLEN;
-	uint32_t ring = APUS_DPDK_DESCRIPTORS;
+	uint32_t ring = d->least_descriptors;
 
 	while (ring > RING_MIN_FRAMES && ring * d->host.queue_count > PORT_RING_FRAMES)
 		ring /= 2;

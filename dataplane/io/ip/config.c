@@ -12,6 +12,8 @@ void apus_ip_config_default(struct apus_ip_config *config)
 		.mtu_bytes = 1500,
 		.ttl = 64,
 		.multicast_ttl = 1,
+		.igmp_version = 3,
+		.mld_version = 2,
 		.neighbour_count = 256,
 		.group_count = 32,
 		.reassembly_count = 32,
@@ -160,6 +162,8 @@ const char *apus_ip_config_wrong(const struct apus_ip_config *c)
 		return "a VLAN priority without a VLAN";
 	if (c->ttl < 1 || c->multicast_ttl < 1)
 		return "ttl and multicast_ttl must be 1 to 255";
+	if (!within(c->igmp_version, 1, 3) || !within(c->mld_version, 1, 2))
+		return "igmp_version must be 1 to 3, and mld_version 1 or 2";
 	if (!within(c->udp_checksum, APUS_IP_UDP_SOFTWARE, APUS_IP_UDP_NONE))
 		return "no such udp_checksum";
 	if (!within(c->sibling_count, 1, 64) || c->sibling_idx >= c->sibling_count)

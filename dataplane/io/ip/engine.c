@@ -154,8 +154,8 @@ static void init_state(struct apus_ip *ip)
 		ip->packet_id_step *= 2;
 	ip->packet_id4 = (uint16_t)(apus_ip_random(ip) * ip->packet_id_step + c->sibling_idx);
 	ip->packet_id6 = (uint32_t)(apus_ip_random(ip) * ip->packet_id_step + c->sibling_idx);
-	ip->querier4 = (struct apus_ip_querier){.version = 3, .report_ns = INT64_MAX};
-	ip->querier6 = (struct apus_ip_querier){.version = 2, .report_ns = INT64_MAX};
+	ip->querier4 = (struct apus_ip_querier){.version = c->igmp_version, .report_ns = INT64_MAX};
+	ip->querier6 = (struct apus_ip_querier){.version = c->mld_version, .report_ns = INT64_MAX};
 	ip->echo = bucket_of(c->echo_rate, c->sibling_count);
 	ip->unreachable = bucket_of(c->unreachable_rate, c->sibling_count);
 	ip->reply = bucket_of(c->neighbour_reply_rate, c->sibling_count);

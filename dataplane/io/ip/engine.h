@@ -180,8 +180,8 @@ static inline bool apus_ip_group_has_source(const struct apus_ip_group *g)
 
 /** Writes a group's record of IGMPv3 or MLDv2, with addresses of 4 or 16 bytes. Returns its length; with NULL it
  *  does only that. */
-uint32_t apus_ip_group_record(const struct apus_ip_group *g, enum apus_ip_record type,
-			      uint32_t address_bytes, uint8_t *out);
+uint32_t apus_ip_group_record(const struct apus_ip *ip, const struct apus_ip_group *g,
+			      enum apus_ip_record type, uint32_t address_bytes, uint8_t *out);
 
 /** Groups in one report: 48 records of MLDv2 take 968 bytes. One with a source counts twice. */
 #define APUS_IP_REPORT_MAX 48

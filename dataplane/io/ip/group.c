@@ -5,6 +5,9 @@
  *
  * An older querier that was heard sets the version of our reports for as long as RFC 3376 §8.12 says. In that
  * version each group is reported by itself, and not if somebody else has just done it.
+ *
+ * The table has an entry for each source of a group, but the reports describe the host's membership as a whole
+ * (RFC 3376 §3.2). So leaving one source never ends what another entry still needs.
  */
 #include "dataplane/io/ip/engine.h"
 
@@ -18,6 +21,8 @@
 #define DELAY_MIN_NS (50 * APUS_NS_PER_MS)
 /** Reports wait for so long while the control queue is nearly full. */
 #define PAUSE_NS APUS_NS_PER_MS
+/** Sources in one record. Any others follow in records of their own. */
+#define SOURCES_MAX 64
 
 static struct apus_ip_querier *querier_of(struct apus_ip *ip, uint16_t family)
 {
@@ -75,12 +80,24 @@ static struct apus_ip_group *find(const struct apus_ip *ip, uint16_t family, con
 	return NULL;
 }
 
-static bool is_joined(const struct apus_ip *ip, uint16_t family, const uint8_t *ip16)
+/* Returns the group's first entry that has users, or NULL. */
+static const struct apus_ip_group *joined(const struct apus_ip *ip, uint16_t family,
+					  const uint8_t *ip16)
 {
 	for (uint32_t i = seek(ip, ip16); is_at(ip, i, family, ip16); i++)
 		if (ip->groups[i].users)
-			return true;
-	return false;
+			return &ip->groups[i];
+	return NULL;
+}
+
+/* True if another entry of the group makes a report of this one needless, or wrong. Older versions know no sources. */
+static bool is_covered(const struct apus_ip *ip, const struct apus_ip_group *g)
+{
+	const struct apus_ip_group *other = is_newest(ip, g->family)
+						    ? find(ip, g->family, g->ip, any_source.ip)
+						    : joined(ip, g->family, g->ip);
+
+	return other && other != g && other->users;
 }
 
 bool apus_ip_group_has4(const struct apus_ip *ip, uint32_t group)
@@ -88,14 +105,14 @@ bool apus_ip_group_has4(const struct apus_ip *ip, uint32_t group)
 	uint8_t ip16[16] = {0};
 
 	memcpy(ip16 + 12, &group, sizeof(group));
-	return is_joined(ip, AF_INET, ip16) || group == htobe32(0xe0000001);
+	return joined(ip, AF_INET, ip16) || group == htobe32(0xe0000001);
 }
 
 bool apus_ip_group_has6(const struct apus_ip *ip, const uint8_t group[16])
 {
 	static const uint8_t all_hosts6[16] = {0xff, 0x02, [15] = 1};
 
-	return is_joined(ip, AF_INET6, group) || memcmp(group, all_hosts6, 16) == 0;
+	return joined(ip, AF_INET6, group) || memcmp(group, all_hosts6, 16) == 0;
 }
 
 /* Those our own addresses take do not count. */
@@ -208,9 +225,26 @@ int apus_ip_leave_source(struct apus_ip *ip, const struct apus_ip_endpoint *grou
 	if (!g || g->users <= g->own)
 		return APUS_ENOENT;
 	ip->sender.is_known = false; /* it may be a sender to this group */
-	if (--g->users == 0)
-		tell_change(ip, g, now);
+	if (--g->users > 0)
+		return 0;
+	tell_change(ip, g, now);
+	/* The entries that it has covered speak for themselves again. */
+	for (uint32_t i = seek(ip, ip16); is_at(ip, i, g->family, ip16); i++)
+		if (ip->groups[i].users &&
+		    !(is_newest(ip, g->family) && apus_ip_group_has_source(g)))
+			tell_change(ip, &ip->groups[i], now);
 	return 0;
+}
+
+void apus_ip_leave_all(struct apus_ip *ip, struct apus_mono now)
+{
+	ip->sender.is_known = false;
+	for (struct apus_ip_group *g = ip->groups; g < ip->groups + ip->group_used; g++) {
+		if (g->users == 0 || g->own)
+			continue;
+		g->users = 0;
+		tell_change(ip, g, now);
+	}
 }
 
 int apus_ip_join(struct apus_ip *ip, const struct apus_ip_endpoint *group, struct apus_mono now)
@@ -281,32 +315,41 @@ void apus_ip_group_query(struct apus_ip *ip, uint16_t family, const uint8_t *ip1
 
 void apus_ip_group_reported(struct apus_ip *ip, uint16_t family, const uint8_t *ip16)
 {
-	struct apus_ip_group *g = find(ip, family, ip16, any_source.ip);
-
-	if (g && !is_newest(ip, family))
-		g->report_ns = INT64_MAX;
+	for (uint32_t i = seek(ip, ip16); is_at(ip, i, family, ip16) && !is_newest(ip, family); i++)
+		ip->groups[i].report_ns = INT64_MAX;
 }
 
 /* --- Time ----------------------------------------------------------------------------------------- */
 
 /* With a source, the records are MODE_IS_INCLUDE, BLOCK_OLD_SOURCES and ALLOW_NEW_SOURCES. A router adds up the
- * records of one group (RFC 3376 §6.4). */
-uint32_t apus_ip_group_record(const struct apus_ip_group *g, enum apus_ip_record type,
-			      uint32_t address_bytes, uint8_t *out)
+ * records of one group (RFC 3376 §6.4). CHANGE_TO_INCLUDE_MODE names the sources that stay. */
+uint32_t apus_ip_group_record(const struct apus_ip *ip, const struct apus_ip_group *g,
+			      enum apus_ip_record type, uint32_t address_bytes, uint8_t *out)
 {
 	static const uint8_t with_source[] = {[APUS_IP_RECORD_IS_MEMBER] = 1,
 					      [APUS_IP_RECORD_HAS_LEFT] = 6,
 					      [APUS_IP_RECORD_HAS_JOINED] = 5};
 	const bool has_source = apus_ip_group_has_source(g);
+	const uint32_t skipped = 16 - address_bytes;
+	uint32_t count = 0;
 
-	if (out) {
-		apus_ip_put32(out, has_source);
-		out[0] = has_source ? with_source[type] : (uint8_t)type;
-		memcpy(out + 4, g->ip + 16 - address_bytes, address_bytes);
+	for (uint32_t i = seek(ip, g->ip); is_at(ip, i, g->family, g->ip) && count < SOURCES_MAX;
+	     i++) {
+		const struct apus_ip_group *e = &ip->groups[i];
+
+		if (has_source ? e != g : type != APUS_IP_RECORD_HAS_LEFT || !e->users)
+			continue;
+		count++;
+		if (out)
+			memcpy(out + 4 + (size_t)count * address_bytes, e->source + skipped,
+			       address_bytes);
 	}
-	if (out && has_source)
-		memcpy(out + 4 + address_bytes, g->source + 16 - address_bytes, address_bytes);
-	return 4 + (1 + has_source) * address_bytes;
+	if (out) {
+		apus_ip_put32(out, count);
+		out[0] = has_source ? with_source[type] : (uint8_t)type;
+		memcpy(out + 4, g->ip + skipped, address_bytes);
+	}
+	return 4 + (1 + count) * address_bytes;
 }
 
 static void report(struct apus_ip *ip, const struct apus_ip_group *const *groups, uint32_t count,
@@ -335,7 +378,7 @@ static void report_all(struct apus_ip *ip, uint16_t family, struct apus_mono now
 	for (uint32_t i = 0; i < ip->group_used; i++) {
 		struct apus_ip_group *g = &ip->groups[i];
 
-		if (g->family != family || !g->users || !is_reported(g))
+		if (g->family != family || !g->users || !is_reported(g) || is_covered(ip, g))
 			continue;
 		g->report_ns = may_report(ip) ? INT64_MAX : now.ns;
 		if (g->report_ns != INT64_MAX)
@@ -366,22 +409,42 @@ static void querier_tick(struct apus_ip *ip, uint16_t family, uint8_t newest, st
 	apus_ip_schedule(ip, querier->report_ns);
 }
 
+static void report_one(struct apus_ip *ip, const struct apus_ip_group *g, enum apus_ip_record type)
+{
+	if (!is_covered(ip, g))
+		report(ip, &g, 1, type);
+}
+
+static void report_change(struct apus_ip *ip, struct apus_ip_group *g, struct apus_mono now)
+{
+	report_one(ip, g, g->users ? APUS_IP_RECORD_HAS_JOINED : APUS_IP_RECORD_HAS_LEFT);
+	g->change_left--;
+	g->change_ns = now.ns + random_delay(ip, UNSOLICITED_NS);
+}
+
+bool apus_ip_report_changes(struct apus_ip *ip, bool repeats, struct apus_mono now)
+{
+	for (struct apus_ip_group *g = ip->groups; g < ip->groups + ip->group_used; g++) {
+		while (g->change_left && (repeats || now.ns >= g->change_ns)) {
+			if (!may_report(ip))
+				return true;
+			report_change(ip, g, now);
+		}
+	}
+	return false;
+}
+
 static void group_tick(struct apus_ip *ip, struct apus_ip_group *g, struct apus_mono now)
 {
-	const struct apus_ip_group *one = g;
-
 	if (!may_report(ip)) {
 		apus_ip_schedule(ip, now.ns + PAUSE_NS);
 		return;
 	}
-	if (g->change_left && now.ns >= g->change_ns) {
-		report(ip, &one, 1, g->users ? APUS_IP_RECORD_HAS_JOINED : APUS_IP_RECORD_HAS_LEFT);
-		g->change_left--;
-		g->change_ns = now.ns + random_delay(ip, UNSOLICITED_NS);
-	}
+	if (g->change_left && now.ns >= g->change_ns)
+		report_change(ip, g, now);
 	if (now.ns >= g->report_ns) {
 		g->report_ns = INT64_MAX;
-		report(ip, &one, 1, APUS_IP_RECORD_IS_MEMBER);
+		report_one(ip, g, APUS_IP_RECORD_IS_MEMBER);
 	}
 	if (g->change_left)
 		apus_ip_schedule(ip, g->change_ns);
@@ -390,8 +453,8 @@ static void group_tick(struct apus_ip *ip, struct apus_ip_group *g, struct apus_
 
 void apus_ip_group_tick(struct apus_ip *ip, struct apus_mono now)
 {
-	querier_tick(ip, AF_INET, 3, now);
-	querier_tick(ip, AF_INET6, 2, now);
+	querier_tick(ip, AF_INET, ip->config.igmp_version, now);
+	querier_tick(ip, AF_INET6, ip->config.mld_version, now);
 	for (uint32_t i = 0; i < ip->group_used; i++)
 		group_tick(ip, &ip->groups[i], now);
 	forget_left(ip, 0);

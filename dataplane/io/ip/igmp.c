@@ -55,7 +55,7 @@ void apus_ip_igmp_report(struct apus_ip *ip, const struct apus_ip_group *const *
 		return;
 	}
 	for (uint32_t i = 0; i < count; i++)
-		bytes += apus_ip_group_record(groups[i], type, 4, NULL);
+		bytes += apus_ip_group_record(ip, groups[i], type, 4, NULL);
 	uint8_t *p = begin(ip, all_igmp3, bytes);
 
 	if (!p)
@@ -63,7 +63,7 @@ void apus_ip_igmp_report(struct apus_ip *ip, const struct apus_ip_group *const *
 	p[0] = REPORT3;
 	apus_ip_put16(p + 6, count);
 	for (uint32_t i = 0, at = IGMP_BYTES; i < count; i++)
-		at += apus_ip_group_record(groups[i], type, 4, p + at);
+		at += apus_ip_group_record(ip, groups[i], type, 4, p + at);
 	apus_ip_store16(p + 2, apus_ip_checksum(p, bytes));
 }
 

@@ -135,6 +135,8 @@ struct apus_ip_config {
 	uint32_t mtu_bytes;    /* of IP packets, 576…9216, with IPv6 1280…; default 1500 */
 	uint8_t ttl;           /* of unicast, 1…; default 64 */
 	uint8_t multicast_ttl; /* 1…: 1 stays on the link; default 1 */
+	uint8_t igmp_version;  /* the newest that is spoken, 1…3; default 3 */
+	uint8_t mld_version;   /* likewise 1 or 2; default 2 */
 	/* Accept UDP whose checksum field holds exactly the pseudo-header's sum: what a kernel on the same
 	 * host leaves for hardware that a veth pair does not have. The payload is then not verified. Off. */
 	bool accept_partial_checksums;
@@ -182,6 +184,9 @@ void apus_ip_destroy(struct apus_ip *ip);
 
 /** Whether the address (not the port) is one of ours: nothing is ever sent there, the caller loops. */
 bool apus_ip_is_own(const struct apus_ip *ip, const struct apus_ip_endpoint *address);
+
+/** True for 255.255.255.255, and for the broadcast address of our subnet. */
+bool apus_ip_is_broadcast(const struct apus_ip *ip, const struct apus_ip_endpoint *to);
 
 /** Largest payload of an unfragmented datagram of that family: the MTU less headers. */
 uint32_t apus_ip_payload_bytes(const struct apus_ip *ip, uint16_t family);
@@ -392,6 +397,13 @@ int apus_ip_join_source(struct apus_ip *ip, const struct apus_ip_endpoint *group
 			const struct apus_ip_endpoint *source, struct apus_mono now);
 int apus_ip_leave_source(struct apus_ip *ip, const struct apus_ip_endpoint *group,
 			 const struct apus_ip_endpoint *source, struct apus_mono now);
+
+/** Leaves every group, however often it was joined, but for those that our own addresses need. */
+void apus_ip_leave_all(struct apus_ip *ip, struct apus_mono now);
+
+/** Reports the joins and leaves that have not been reported yet, without waiting for the tick; with `repeats`
+ *  also their repetitions. Returns true if some are left: take the control frames, and call again. */
+bool apus_ip_report_changes(struct apus_ip *ip, bool repeats, struct apus_mono now);
 
 /** Makes a neighbour known for good. Returns 0, APUS_EINVAL (no host's address, no unicast MAC, not on the link),
  *  APUS_ELIMIT. */

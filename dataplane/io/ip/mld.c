@@ -61,7 +61,7 @@ void apus_ip_mld_report(struct apus_ip *ip, const struct apus_ip_group *const *g
 		return;
 	}
 	for (uint32_t i = 0; i < count; i++)
-		bytes += apus_ip_group_record(groups[i], type, 16, NULL);
+		bytes += apus_ip_group_record(ip, groups[i], type, 16, NULL);
 	uint8_t *p = begin(ip, all_mld2, bytes);
 
 	if (!p)
@@ -69,7 +69,7 @@ void apus_ip_mld_report(struct apus_ip *ip, const struct apus_ip_group *const *g
 	p[0] = REPORT2;
 	apus_ip_put16(p + 6, count);
 	for (uint32_t i = 0, at = REPORT2_BYTES; i < count; i++)
-		at += apus_ip_group_record(groups[i], type, 16, p + at);
+		at += apus_ip_group_record(ip, groups[i], type, 16, p + at);
 	seal(p, bytes);
 }
 

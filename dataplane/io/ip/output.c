@@ -79,7 +79,7 @@ static bool can_speak(const struct apus_ip *ip, const struct apus_ip_endpoint *t
 	return ip->own6[*source_idx_out].usable;
 }
 
-static bool is_broadcast(const struct apus_ip *ip, const struct apus_ip_endpoint *to)
+bool apus_ip_is_broadcast(const struct apus_ip *ip, const struct apus_ip_endpoint *to)
 {
 	uint32_t address = apus_ip_load32(to->ip + 12);
 
@@ -148,7 +148,7 @@ static int find_mac(struct apus_ip *ip, struct apus_ip_send *s, bool can_wait, s
 		apus_ip_group_mac(&s->to, s->mac);
 		return 0;
 	}
-	if (is_broadcast(ip, &s->to)) {
+	if (apus_ip_is_broadcast(ip, &s->to)) {
 		memset(s->mac, 0xff, 6);
 		return 0;
 	}
@@ -226,7 +226,7 @@ static bool is_destination(const struct apus_ip *ip, const struct apus_ip_endpoi
 		return false;
 	if (to->family == AF_INET)
 		return apus_ip_host4(to->ip + 12) || apus_ip_is_multicast(to) ||
-		       is_broadcast(ip, to);
+		       apus_ip_is_broadcast(ip, to);
 	return apus_ip_host6(to->ip) || apus_ip_is_multicast(to);
 }
 

@@ -14,13 +14,6 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-#ifndef IP_MULTICAST_ALL
-#define IP_MULTICAST_ALL 49
-#endif
-#ifndef IPV6_MULTICAST_ALL
-#define IPV6_MULTICAST_ALL 29
-#endif
-
 /* A queue with this many groups lets further ones share sockets. */
 #define OWN_SOCKETS 8
 /* The kernel searches a socket's memberships for each datagram. */
@@ -47,33 +40,14 @@ static int membership(int fd, bool joins, const struct apus_dp_netif *link,
 			  sizeof(mreq));
 }
 
-/* Joins a group on one link, for one source or for all. */
-static int join_source(int fd, const struct apus_dp_netif *link, const struct apus_dp_addr *group,
-		       const struct apus_dp_addr *source)
-{
-	struct group_source_req request = {.gsr_interface = link->ifindex};
-	union apus_dp_sockaddr address = {};
-
-	if (!source->family)
-		return membership(fd, true, link, group);
-	memcpy(&request.gsr_group, &address, apus_dp_udp_sockaddr(group, 0, &address));
-	memcpy(&request.gsr_source, &address, apus_dp_udp_sockaddr(source, 0, &address));
-	if (setsockopt(fd, group->family == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP,
-		       MCAST_JOIN_SOURCE_GROUP, &request, sizeof(request)) == 0)
-		return 0;
-	if (errno == EADDRNOTAVAIL) /* how this option reports a second join */
-		errno = EADDRINUSE;
-	return -1;
-}
-
 /* A socket has room for net.ipv4.igmp_max_memberships, 20 by default. Further sockets hold the other
  * memberships of a single group, and IP_MULTICAST_ALL lets the group's socket receive from those links. */
 static int join_link(struct apus_dp_udp_socket *s, const struct apus_dp_netif *link,
-		     const struct apus_dp_addr *group, const struct apus_dp_addr *source)
+		     const struct apus_dp_addr *group)
 {
 	int fd = s->fd;
 
-	for (uint32_t i = 0; join_source(fd, link, group, source) != 0; fd = s->holder_fd[i++]) {
+	for (uint32_t i = 0; membership(fd, true, link, group) != 0; fd = s->holder_fd[i++]) {
 		if (errno == EADDRINUSE) /* two addresses of one link are one membership */
 			return 0;
 		s->is_full |= errno == ENOBUFS || errno == ENOMEM;
@@ -114,7 +88,7 @@ static bool join_everywhere(const struct apus_dp_udp *u, struct apus_dp_udp_sock
 			    const struct apus_dp_addr *group, struct reason why)
 {
 	for (uint32_t i = 0; i < u->config.interface_count; i++) {
-		if (join_link(s, &u->config.interfaces[i], group, &u->config.source) == 0)
+		if (join_link(s, &u->config.interfaces[i], group) == 0)
 			continue;
 		say(why, "no multicast on %s: %s", u->config.interfaces[i].name, strerror(errno));
 		leave_everywhere(u, s, group);
@@ -292,7 +266,7 @@ void apus_dp_udp_join_links(struct apus_dp_udp *u)
 		/* One link at a time: a refusal must not keep the others from being joined. */
 		s->is_full = false;
 		for (uint32_t k = 0; k < u->config.interface_count; k++)
-			join_link(s, &u->config.interfaces[k], &m->group, &u->config.source);
+			join_link(s, &u->config.interfaces[k], &m->group);
 		if (s->is_full && s->group_count > 1)
 			move_group(u, m);
 	}

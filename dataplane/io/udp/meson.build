@@ -3,6 +3,8 @@ dataplane_sources += files(
   'groups.c',
   'lanes.c',
   'open.c',
+  'plain.c',
+  'plain_bind.c',
   'ports.c',
   'ready.c',
   'send.c',

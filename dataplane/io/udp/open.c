@@ -71,6 +71,12 @@ static struct apus_dp_udp *create(const struct apus_dp_queue_config *config)
 	struct apus_dp_udp *u = calloc(1, sizeof(*u));
 	pthread_mutexattr_t inheriting;
 
+	/* Samples go only where discovery, whose queue is the patient one, has got an answer. */
+	if (u && config->keeps_to_interfaces && config->is_patient &&
+	    !(u->routes = calloc(1, sizeof(*u->routes)))) {
+		free(u);
+		return NULL;
+	}
 	if (!u)
 		return NULL;
 	u->config = *config;
@@ -138,5 +144,22 @@ int apus_dp_queue_open(const struct apus_dp_queue_config *config, char *why_text
 	if (config->adopt_fd)
 		close(config->unicast_fd);
 	*queue_out = &u->q;
+	return 0;
+}
+
+int apus_dp_ready_watch(int fd, char *why, size_t why_bytes, struct apus_dp_udp **watch_out)
+{
+	struct apus_dp_udp *u = create(&(struct apus_dp_queue_config){
+		.rx_buffer_count = 1, .rx_buffer_bytes = 64, .sqpoll_core = -1});
+	const int rc = u ? apus_dp_uring_attach(u, why, why_bytes) : APUS_ENOMEM;
+
+	if (rc != 0) {
+		if (u)
+			apus_dp_udp_destroy(u);
+		return rc;
+	}
+	u->socket[0] = (struct apus_dp_udp_socket){.fd = fd, .serial = ++u->socket_changes};
+	u->socket_count = 1;
+	*watch_out = u;
 	return 0;
 }

@@ -8,6 +8,13 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#ifndef IP_MULTICAST_ALL
+#define IP_MULTICAST_ALL 49
+#endif
+#ifndef IPV6_MULTICAST_ALL
+#define IPV6_MULTICAST_ALL 29
+#endif
+
 /* Where a refusal is explained. */
 struct reason {
 	char *text;

@@ -411,4 +411,40 @@ int apus_dp_ready_attach(struct apus_dp_udp *u)
 	return 0;
 }
 
+/* --- one descriptor instead of sockets ------------------------------------------------------- */
+
+bool apus_dp_ready_has_news(struct apus_dp_udp *u)
+{
+	return (u->ready->current->thread != (pid_t)apus_thread_id() && !change_thread(u)) ||
+	       has_news(u, u->ready->current);
+}
+
+void apus_dp_ready_clear_news(struct apus_dp_udp *u)
+{
+	if (u->ready->current->thread == (pid_t)apus_thread_id())
+		look(u, u->ready->current);
+}
+
+void apus_dp_ready_unwatch(struct apus_dp_udp *u)
+{
+	destroy(u->ready);
+	u->socket[0].fd = -1;
+	apus_dp_udp_destroy(u);
+}
+
+#else
+
+bool apus_dp_ready_has_news(struct apus_dp_udp *)
+{
+	return true;
+}
+
+void apus_dp_ready_clear_news(struct apus_dp_udp *)
+{
+}
+
+void apus_dp_ready_unwatch(struct apus_dp_udp *)
+{
+}
+
 #endif

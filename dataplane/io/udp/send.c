@@ -43,7 +43,10 @@ bool apus_dp_udp_sendable(const struct apus_dp_udp *u, const struct apus_dp_tx *
 	return tx->iov_count >= 1 && tx->iov_count <= APUS_DP_IOV_MAX &&
 	       tx->to.family == u->family && tx->to.port != 0 && tx->interface_idx >= -1 &&
 	       tx->interface_idx < (int)u->config.interface_count &&
-	       total_bytes(tx) <= APUS_DP_DATAGRAM_MAX_BYTES;
+	       total_bytes(tx) <= APUS_DP_DATAGRAM_MAX_BYTES &&
+	       !(APUS_UNLIKELY(u->routes) &&
+		 apus_dp_routes_lead_away(u->routes, &tx->to, u->config.interfaces,
+					  u->config.interface_count));
 }
 
 static bool is_refuser(const struct apus_dp_udp *u, const struct apus_dp_addr *to)

@@ -380,5 +380,6 @@ void apus_dp_udp_destroy(struct apus_dp_udp *u)
 		close(u->rest_fd);
 	free_pool(&u->pool);
 	free(u->members.at);
+	free(u->routes);
 	free(u);
 }

@@ -102,7 +102,6 @@ static int get_int(int fd, int level, int option)
 static void probe_kernel(struct apus_dp_udp *u, int fd)
 {
 	u->q.sndbuf_bytes = (uint32_t)(get_int(fd, SOL_SOCKET, SO_SNDBUF) / 2);
-	u->q.rcvbuf_bytes = (uint32_t)(get_int(fd, SOL_SOCKET, SO_RCVBUF) / 2);
 	u->q.lacks_segmentation = get_int(fd, SOL_UDP, UDP_SEGMENT) < 0;
 	if (u->q.lacks_segmentation)
 		u->segment_max_bytes = 0;
@@ -131,7 +130,7 @@ int apus_dp_udp_bind_unicast(int fd, uint16_t family, bool loopback, uint16_t po
 	return bind_to(fd, &addr);
 }
 
-static int own_port(int fd, uint16_t family, uint16_t *port_out)
+int apus_dp_udp_own_port(int fd, uint16_t family, uint16_t *port_out)
 {
 	union apus_dp_sockaddr address;
 	socklen_t bytes = sizeof(address);
@@ -172,22 +171,30 @@ static int unicast_fd(const struct apus_dp_queue_config *config)
 
 /* A call that does not block polls once, whatever the time is. The preference keeps the NIC's
  * interrupt masked while polls go on, if the host defers interrupts. */
-static void want_busy_poll(struct apus_dp_udp *u, int fd)
+static void want_busy_poll(int fd, bool *has_warned)
 {
-	if (!u->config.busy_poll)
-		return;
 	if (set_int(fd, SOL_SOCKET, SO_BUSY_POLL, APUS_DP_BUSY_POLL_US) != 0)
 		apus_warn_once(
-			&u->has_warned_of_busy_poll,
+			has_warned,
 			"socket.busy_poll: the kernel refuses SO_BUSY_POLL (%s), so datagrams "
 			"wait for the interrupt. Give the process CAP_NET_ADMIN",
 			strerror(errno));
 	else if (set_int(fd, SOL_SOCKET, SO_PREFER_BUSY_POLL, 1) != 0)
 		apus_warn_once(
-			&u->has_warned_of_busy_poll,
+			has_warned,
 			"socket.busy_poll: the kernel refuses SO_PREFER_BUSY_POLL (%s), so "
 			"interrupts compete with the polls. It needs CAP_NET_ADMIN and Linux 5.11",
 			strerror(errno));
+}
+
+uint32_t apus_dp_udp_prepare_receiver(const struct apus_dp_queue_config *config, int fd,
+				      uint32_t bytes, bool *has_warned)
+{
+	set_buffer(fd, SO_RCVBUFFORCE, SO_RCVBUF, bytes);
+	apus_dp_udp_want_timestamps(fd, config->timestamps);
+	if (config->busy_poll)
+		want_busy_poll(fd, has_warned);
+	return (uint32_t)(get_int(fd, SOL_SOCKET, SO_RCVBUF) / 2);
 }
 
 static int open_unicast(struct apus_dp_udp *u, struct reason why)
@@ -205,11 +212,10 @@ static int open_unicast(struct apus_dp_udp *u, struct reason why)
 	u->socket[0].guess = 1;
 	u->socket[0].serial = ++u->socket_changes;
 	u->socket_count = 1;
-	want_busy_poll(u, fd);
-	set_buffer(fd, SO_RCVBUFFORCE, SO_RCVBUF, config->rcvbuf_bytes);
-	apus_dp_udp_want_timestamps(fd, config->timestamps);
+	u->q.rcvbuf_bytes = apus_dp_udp_prepare_receiver(config, fd, config->rcvbuf_bytes,
+							 &u->has_warned_of_busy_poll);
 	u->q.has_timestamps = config->timestamps != APUS_DP_TIMESTAMPS_OFF;
-	if (own_port(fd, u->family, &u->q.unicast_port) == 0 &&
+	if (apus_dp_udp_own_port(fd, u->family, &u->q.unicast_port) == 0 &&
 	    apus_dp_udp_prepare_sender(config, fd) == 0) {
 		probe_kernel(u, fd);
 		return 0;
@@ -246,9 +252,8 @@ int apus_dp_udp_add_socket(struct apus_dp_udp *u, const struct apus_dp_udp_socke
 		apus_dp_udp_socket_close(s);
 		return APUS_ELIMIT;
 	}
-	set_buffer(s->fd, SO_RCVBUFFORCE, SO_RCVBUF, u->config.rcvbuf_bytes);
-	apus_dp_udp_want_timestamps(s->fd, u->config.timestamps);
-	want_busy_poll(u, s->fd);
+	apus_dp_udp_prepare_receiver(&u->config, s->fd, u->config.rcvbuf_bytes,
+				     &u->has_warned_of_busy_poll);
 	pthread_mutex_lock(&u->sockets_lock);
 	u->socket[place] = *s;
 	u->socket[place].serial = ++u->socket_changes;

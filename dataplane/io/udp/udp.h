@@ -9,6 +9,7 @@
  *   lanes.c   sockets of their own for hosts that find the send buffer full
  *   short_queue.c  keeps the kernel's queue of a lane short
  *   socket.c  the sockets kind, and receiving by recvmmsg for both
+ *   plain.h   the files of plain UDP ports
  *   uring.h   the files of the io_uring kind
  *
  * Everything is under the turn (see transport.h); nothing here is atomic but the counters.
@@ -18,6 +19,7 @@
 
 #include "dataplane/io/backlog.h"
 #include "dataplane/io/members.h"
+#include "dataplane/io/route.h"
 #include "dataplane/io/sockaddr.h"
 #include "dataplane/io/udp/timestamps.h"
 
@@ -170,8 +172,9 @@ struct apus_dp_udp {
 	union apus_dp_sockaddr rx_from[APUS_DP_BURST_MAX];
 
 	struct apus_dp_udp_burst burst;
-	struct apus_dp_ready *ready; /* the io_uring kind without SQPOLL, else NULL */
-	struct apus_dp_uring *uring; /* with SQPOLL, else NULL */
+	struct apus_dp_routes *routes; /* with config.keeps_to_interfaces, else NULL */
+	struct apus_dp_ready *ready;   /* the io_uring kind without SQPOLL, else NULL */
+	struct apus_dp_uring *uring;   /* with SQPOLL, else NULL */
 };
 
 static inline struct apus_dp_udp *apus_dp_udp_of(struct apus_dp_queue *q)
@@ -186,6 +189,12 @@ void apus_dp_udp_socket_close(const struct apus_dp_udp_socket *s);
 /** Binds to every local address, or to the loopback address. 0, or -1 with errno. */
 int apus_dp_udp_bind_unicast(int fd, uint16_t family, bool loopback, uint16_t port);
 
+/** Finds the port that a socket is bound to. 0, or -1 with errno. */
+int apus_dp_udp_own_port(int fd, uint16_t family, uint16_t *port_out);
+
+/** Sets the options of a socket that receives, with a buffer of `bytes`. Returns the size that it has got. */
+uint32_t apus_dp_udp_prepare_receiver(const struct apus_dp_queue_config *config, int fd,
+				      uint32_t bytes, bool *has_warned);
 /** Sets the options of a socket that sends to other hosts. 0, or -1 with errno. */
 int apus_dp_udp_prepare_sender(const struct apus_dp_queue_config *config, int fd);
 /** Gives the route of `tx` a send socket of its own. Returns false if there can be no more. */
@@ -261,7 +270,7 @@ int apus_dp_udp_rx(struct apus_dp_udp *u, int max, struct apus_dp_rx *out);
 /** Sends a burst on the unicast socket. See apus_dp_queue_tx(). */
 int apus_dp_udp_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n);
 
-/** Parts of sending, for sqpoll.c. Whether a datagram can be sent at all: lengths, family, port, interface. */
+/** Parts of sending, for sqpoll.c. Whether a datagram can be sent at all: lengths, family, port, interface, route. */
 bool apus_dp_udp_sendable(const struct apus_dp_udp *u, const struct apus_dp_tx *tx);
 /** How many datagrams from tx[0] on, which is sendable, of n leave as one run; at least 1. */
 int apus_dp_udp_run_length(const struct apus_dp_udp *u, const struct apus_dp_tx *tx, int n);
@@ -301,5 +310,14 @@ int apus_dp_socket_attach(struct apus_dp_udp *u);
 /** Makes `u` an io_uring queue. 0, APUS_ENOTSUP or APUS_ENOMEM; on failure `u` can still get sockets, and
  *  `why` (not NULL) says what was refused. Also exists, refusing, in builds without liburing. */
 int apus_dp_uring_attach(struct apus_dp_udp *u, char *why, size_t why_bytes);
+
+/** Has io_uring watch a descriptor that is no socket. Returns as apus_dp_uring_attach(). */
+int apus_dp_ready_watch(int fd, char *why, size_t why_bytes, struct apus_dp_udp **watch_out);
+/** False if the descriptor has not become readable since this thread's last call of the next function.
+ *  It usually makes no system call. */
+bool apus_dp_ready_has_news(struct apus_dp_udp *watch);
+void apus_dp_ready_clear_news(struct apus_dp_udp *watch);
+/** Ends the watch. The descriptor stays open. */
+void apus_dp_ready_unwatch(struct apus_dp_udp *watch);
 
 #endif

@@ -138,6 +138,8 @@ struct apus_event_queue {
 	struct apus_dp_member *in_half; /* the members with a `half_count` */
 	struct apus_dp_queued *backlog;
 	struct apus_dp_source *pending;
+	struct apus_udp *port; /* one of its plain UDP ports, or NULL; see worker/plain.h */
+	uint32_t port_count;
 	uint32_t pin_count, lent_pin_count;
 	uint32_t fork_count;
 	bool has_deadlines;         /* it has had a request with one */

@@ -4,6 +4,7 @@
 #define APUS_CPP_EVENT_QUEUE_HPP
 
 #include <apus/cpp/request.hpp>
+#include <apus/cpp/udp.hpp>
 #include <apus/cpp/waitset.hpp>
 #include <apus/event_queue.h>
 
@@ -48,6 +49,11 @@ public:
 	int64_t commit_point() const noexcept
 	{
 		return kind() == APUS_EVENT_STORED ? native_->seq : 0;
+	}
+	/** NULL unless the kind is APUS_EVENT_DATAGRAM. */
+	const apus_datagram *datagram() const noexcept
+	{
+		return kind() == APUS_EVENT_DATAGRAM ? native_->datagram : nullptr;
 	}
 	template <class Source> bool is_from(const Source &source) const noexcept
 	{
@@ -191,6 +197,10 @@ public:
 	{
 		return detail::result_of(
 			apus_event_queue_add_writer(native(), writer.native(), user));
+	}
+	Result<> add(const Udp &udp, void *user = nullptr) const
+	{
+		return detail::result_of(apus_event_queue_add_udp(native(), udp.native(), user));
 	}
 	[[nodiscard]] Events take() const noexcept { return Events(native()); }
 	Status wait(Duration timeout = forever) const noexcept

@@ -16,6 +16,15 @@ struct UdpOptions {
 	const char *source = nullptr;
 	size_t queue_length = 0;
 	uint32_t worker_idx = 0;
+	const char *interface = nullptr;
+};
+
+/** The members of apus_udp_group. Used during Udp::join() only. */
+struct UdpGroup {
+	const char *address = nullptr;
+	uint32_t port = 0;
+	const char *source = nullptr;
+	const char *interface = nullptr;
 };
 
 /** What one Udp::receive() has lent. The bytes are valid until the next one. */
@@ -28,6 +37,8 @@ public:
 	size_t size() const noexcept { return code_ > 0 ? static_cast<size_t>(code_) : 0; }
 	bool empty() const noexcept { return code_ <= 0; }
 	Status status() const noexcept { return Status(code_); }
+	/** The index of a datagram's group, or APUS_UDP_NO_GROUP. */
+	int group(size_t idx) const noexcept { return apus_datagram_group(&all_[idx]); }
 
 private:
 	friend class Udp;
@@ -48,9 +59,9 @@ public:
 
 	static Result<Udp> create(const Participant &participant, const UdpOptions &options = {})
 	{
-		const apus_udp_options native = {sizeof(native),     options.port,
-						 options.worker_idx, options.group,
-						 options.source,     options.queue_length};
+		const apus_udp_options native = {
+			sizeof(native), options.port,         options.worker_idx, options.group,
+			options.source, options.queue_length, options.interface};
 		apus_udp *handle;
 
 		if (int code = apus_udp_open(participant.native(), &native, &handle))
@@ -60,6 +71,22 @@ public:
 	explicit Udp(const Participant &participant, const UdpOptions &options = {})
 	    : Udp(create(participant, options).value())
 	{
+	}
+
+	/** Joins one more group, and returns its index. */
+	Result<int> join(const UdpGroup &group) const
+	{
+		const apus_udp_group native_group = {sizeof(native_group), group.address,
+						     group.port, group.source, group.interface};
+		const int code = apus_udp_join(native(), &native_group);
+
+		if (code < 0)
+			return Error(code);
+		return code;
+	}
+	Status leave(int group_idx) const noexcept
+	{
+		return Status(apus_udp_leave(native(), group_idx));
 	}
 
 	[[nodiscard]] Datagrams receive() const noexcept { return Datagrams(native()); }

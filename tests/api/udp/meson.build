@@ -6,3 +6,9 @@ endforeach
 foreach network : dpdk_dep.found() ? ['memif', 'memif6', 'af_xdp'] : []
   test('api-udp-' + network, test_udp, args: [network, libapus_dpdk], suite: 'unit', timeout: 120)
 endforeach
+
+test_feeds = executable('test_feeds', 'test_feeds.c', dependencies: [apus_internal_dep, cmocka, threads])
+foreach transport : ['socket', 'io_uring'] + (dpdk_dep.found() ? ['af_packet', 'af_xdp'] : [])
+  test('api-feeds-' + transport, test_feeds, args: transport.startswith('af_') ? [transport, libapus_dpdk] : transport,
+    suite: 'unit', timeout: 180)
+endforeach

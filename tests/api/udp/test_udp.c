@@ -352,7 +352,7 @@ static void errors_name_their_cause(void **state)
 	if (library)
 		assert_failure(
 			try_open(pair.r, (struct apus_udp_options){.queue_length = 4096}, &none),
-			APUS_ELIMIT, "raise rx.buffers");
+			APUS_ELIMIT, "raise dpdk.rx_descriptors");
 	assert_null(none);
 	assert_failure(apus_udp_send(udp, &to.any, "", 65508), APUS_EINVAL, "65507");
 	assert_failure(apus_udp_send(udp, &no_port.any, "", 1), APUS_EINVAL, "port 0");

@@ -562,6 +562,14 @@ static void a_port_needs_what_it_needs(void **state)
 	checked(c, "transport", "dpdk", "dpdk.port: is needed with transport = dpdk");
 	checked(c, "dpdk.port", "net_null0", "dpdk.address: is needed with transport = dpdk");
 	checked(c, "dpdk.address", "10.0.0.1/24", NULL);
+	checked(c, "dpdk.interfaces", "a vlan=7", "dpdk.interfaces: 'a' needs address=");
+	checked(c, "dpdk.interfaces", "a vlan=4095",
+		"dpdk.interfaces: 'vlan=4095' is no VLAN from 0 to 4094");
+	checked(c, "dpdk.interfaces", "a address=10.1.0.1/24;a",
+		"dpdk.interfaces: 'a' names two interfaces");
+	checked(c, "dpdk.interfaces",
+		"a vlan=7 address=10.1.0.1/24; b port=net_null1 address=10.2.0.1/24;", NULL);
+	checked(c, "dpdk.interfaces", "", NULL);
 	checked(c, "dpdk.ipv6", "fd00::1/64", "dpdk.ipv6: has no effect with transport.ipv6 = off");
 	checked(c, "transport.ipv6", "on", "dpdk.address: has no effect with transport.ipv6 = on");
 	checked(c, "dpdk.address", "", NULL);

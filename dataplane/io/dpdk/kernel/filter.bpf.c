@@ -104,14 +104,16 @@ static __always_inline bool wants_arp(struct apus_xdp_key *key, const __u8 *arp,
 	return is_wanted(key);
 }
 
-static __always_inline bool wants_ipv4(struct datagram *d, const __u8 *at, const __u8 *end)
+/* A broadcast has a group's MAC, and is wanted by its UDP port as a group is. */
+static __always_inline bool wants_ipv4(struct datagram *d, bool is_for_group, const __u8 *at,
+				       const __u8 *end)
 {
 	const struct iphdr *ip = (const void *)at;
 
 	if (at + sizeof(*ip) > end)
 		return false;
 	d->to.ip[3] = ip->daddr;
-	if (!IN_MULTICAST(bpf_ntohl(ip->daddr)))
+	if (!is_for_group && !IN_MULTICAST(bpf_ntohl(ip->daddr)))
 		return is_wanted(&d->to);
 	d->source[3] = ip->saddr;
 	d->id = ip->id;
@@ -164,7 +166,6 @@ static __always_inline bool wants(const struct apus_xdp_owner *owner, struct apu
 				  const __u8 *at, const __u8 *end)
 {
 	struct datagram d = {.to.owner = owner->id};
-	__u16 vlan = 0;
 	bool is_for_group;
 	__be16 type;
 
@@ -177,16 +178,14 @@ static __always_inline bool wants(const struct apus_xdp_owner *owner, struct apu
 	    !note->has_seen_tag)
 		note->has_seen_tag = true;
 	if (type == bpf_htons(ETH_P_8021Q)) {
-		vlan = bpf_ntohs(*(const __be16 *)at) & 0x0fff;
+		d.to.vlan = bpf_ntohs(*(const __be16 *)at) & 0x0fff;
 		type = *(const __be16 *)(at + 2);
 		at += 4;
 	}
 	if (is_for_group && note->passes_groups)
 		return false;
-	if (vlan != owner->vlan)
-		return false;
 	if (type == bpf_htons(ETH_P_IP))
-		return wants_ipv4(&d, at, end);
+		return wants_ipv4(&d, is_for_group, at, end);
 	if (type == bpf_htons(ETH_P_IPV6))
 		return wants_ipv6(&d, at, end);
 	return type == bpf_htons(ETH_P_ARP) && wants_arp(&d.to, at, end);
@@ -206,7 +205,7 @@ static __always_inline void add_time(struct xdp_md *frame)
 	words[1] = ~now_ns;
 }
 
-SEC("xdp") int apus_filter_1(struct xdp_md *frame)
+SEC("xdp") int apus_filter_2(struct xdp_md *frame)
 {
 	const __u32 queue = frame->rx_queue_index;
 	const struct apus_xdp_owner *owner = bpf_map_lookup_elem(&owners, &queue);

@@ -11,7 +11,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#define PROGRAM_NAME "apus_filter_1"
+#define PROGRAM_NAME "apus_filter_2"
 #define MAPS_MAX     8
 
 static const uint8_t object[] = {
@@ -148,12 +148,12 @@ static void forget_wanted(const struct apus_dpdk_filter *f)
 }
 
 int apus_dpdk_filter_open(struct apus_dpdk_filter *filter, int ifindex, uint16_t first_queue,
-			  uint16_t vlan, const char *file, bool wants_times)
+			  const char *file, bool wants_times)
 {
 	uint32_t id = 0;
 	int rc = 0;
 
-	*filter = (struct apus_dpdk_filter){ifindex, first_queue, vlan, -1, -1, -1, -1, -1};
+	*filter = (struct apus_dpdk_filter){ifindex, first_queue, -1, -1, -1, -1, -1};
 	bpf_xdp_query_id(ifindex, 0, &id);
 	if (id != 0 && (*file || !share(filter, id)))
 		rc = -EEXIST;
@@ -170,7 +170,7 @@ int apus_dpdk_filter_open(struct apus_dpdk_filter *filter, int ifindex, uint16_t
 
 int apus_dpdk_filter_add_socket(const struct apus_dpdk_filter *filter, uint32_t queue, int fd)
 {
-	const struct apus_xdp_owner owner = {filter->first_queue, filter->vlan};
+	const struct apus_xdp_owner owner = {filter->first_queue};
 	const struct apus_xdp_notes notes = {0};
 
 	bpf_map_update_elem(filter->owners_fd, &queue, &owner, BPF_ANY);
@@ -178,14 +178,16 @@ int apus_dpdk_filter_add_socket(const struct apus_dpdk_filter *filter, uint32_t 
 	return bpf_map_update_elem(filter->sockets_fd, &queue, &fd, BPF_ANY) == 0 ? 0 : -errno;
 }
 
-bool apus_dpdk_filter_set(const struct apus_dpdk_filter *filter, const struct apus_dp_addr *address,
-			  bool is_wanted)
+bool apus_dpdk_filter_set(const struct apus_dpdk_filter *filter,
+			  const struct apus_dpdk_target *target, bool is_wanted)
 {
-	struct apus_xdp_key key = {.port = htons(address->port), .owner = filter->first_queue};
+	struct apus_xdp_key key = {.port = htons(target->address.port),
+				   .owner = filter->first_queue,
+				   .vlan = target->vlan};
 
 	if (!filter->ifindex || filter->wanted_fd < 0)
 		return true;
-	memcpy(key.ip, address->ip, sizeof(key.ip));
+	memcpy(key.ip, target->address.ip, sizeof(key.ip));
 	return (is_wanted ? bpf_map_update_elem(filter->wanted_fd, &key, &(uint32_t){1}, BPF_ANY)
 			  : bpf_map_delete_elem(filter->wanted_fd, &key)) == 0;
 }

@@ -5,9 +5,9 @@
 #include <errno.h>
 
 int apus_dpdk_filter_open(struct apus_dpdk_filter *filter, int ifindex, uint16_t first_queue,
-			  uint16_t vlan, const char *file, bool wants_times)
+			  const char *file, bool wants_times)
 {
-	(void)filter, (void)ifindex, (void)first_queue, (void)vlan, (void)file, (void)wants_times;
+	(void)filter, (void)ifindex, (void)first_queue, (void)file, (void)wants_times;
 	return -ENOSYS;
 }
 
@@ -17,10 +17,10 @@ int apus_dpdk_filter_add_socket(const struct apus_dpdk_filter *filter, uint32_t 
 	return -ENOSYS;
 }
 
-bool apus_dpdk_filter_set(const struct apus_dpdk_filter *filter, const struct apus_dp_addr *address,
-			  bool is_wanted)
+bool apus_dpdk_filter_set(const struct apus_dpdk_filter *filter,
+			  const struct apus_dpdk_target *target, bool is_wanted)
 {
-	(void)filter, (void)address, (void)is_wanted;
+	(void)filter, (void)target, (void)is_wanted;
 	return true;
 }
 

@@ -11,8 +11,7 @@
 
 /** The port that has a receive queue. */
 struct apus_xdp_owner {
-	__u16 id; /* the port's first queue */
-	__u16 vlan;
+	__u32 id; /* the port's first queue */
 };
 
 /** More about a receive queue. */
@@ -26,6 +25,7 @@ struct apus_xdp_key {
 	__be32 ip[4]; /* IPv4: in the last word */
 	__be16 port;  /* 0: the port's own address, or a group at any UDP port */
 	__u16 owner;
+	__u32 vlan;
 };
 
 #endif

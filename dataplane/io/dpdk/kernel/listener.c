@@ -8,6 +8,7 @@
 #include <linux/if_packet.h>
 #include <netinet/icmp6.h>
 #include <netinet/in.h>
+#include <string.h>
 #include <unistd.h>
 
 #define LOAD(size, at)           BPF_STMT(BPF_LD | BPF_ABS | (size), (uint32_t)(at))
@@ -28,6 +29,7 @@ static int open_filtered(int ifindex, struct sock_fprog program)
 	if (fd < 0)
 		return -errno;
 	setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &(int){1}, sizeof(int));
+	setsockopt(fd, SOL_PACKET, PACKET_AUXDATA, &(int){1}, sizeof(int));
 	if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)) == 0 &&
 	    bind(fd, (const struct sockaddr *)&link, sizeof(link)) == 0)
 		return fd;
@@ -36,11 +38,12 @@ static int open_filtered(int ifindex, struct sock_fprog program)
 	return -error;
 }
 
-int apus_dpdk_listener_open(int ifindex, uint16_t vlan)
+int apus_dpdk_listener_open(int ifindex, int vlan)
 {
 	struct sock_filter code[] = {
 		LOAD_VLAN,
-		REQUIRE(vlan),
+		IF_EQUAL((uint32_t)vlan, 1, vlan < 0),
+		RETURN(0),
 		LOAD(BPF_H, 12),
 		ACCEPT_IF(ETH_P_ARP),
 		IF_EQUAL(ETH_P_IP, 0, 4),
@@ -58,6 +61,21 @@ int apus_dpdk_listener_open(int ifindex, uint16_t vlan)
 	};
 
 	return open_filtered(ifindex, (struct sock_fprog){sizeof(code) / sizeof(code[0]), code});
+}
+
+ssize_t apus_dpdk_listener_receive(int fd, void *frame_out, size_t bytes, uint16_t *vlan_out)
+{
+	struct tpacket_auxdata about;
+	alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(about))] = {};
+	struct msghdr message = {.msg_iov = &(struct iovec){frame_out, bytes},
+				 .msg_iovlen = 1,
+				 .msg_control = control,
+				 .msg_controllen = sizeof(control)};
+	const ssize_t length = recvmsg(fd, &message, 0);
+
+	memcpy(&about, control + CMSG_LEN(0), sizeof(about));
+	*vlan_out = about.tp_status & TP_STATUS_VLAN_VALID ? about.tp_vlan_tci & 0x0fff : 0;
+	return length;
 }
 
 int apus_dpdk_listener_open_tagged(int ifindex)

@@ -333,10 +333,12 @@ static void recover_with(enum rte_eth_event_type result)
 {
 	const struct apus_dp_group group = {
 		apus_dp_addr_v4((const uint8_t[]){239, 255, 0, 1}, 7400)};
-	const uint64_t resets = stub_counter("port.resets"), taken = nic.taken;
+	const uint64_t resets = stub_counter("port.resets");
 	char list[512] = "";
+	uint64_t taken;
 
 	assert_int_equal(apus_dp_queue_join(queue, &group), 0);
+	taken = nic.taken; /* with the report */
 	stub_raise(RTE_ETH_EVENT_ERR_RECOVERING);
 	AWAIT(strstr(stub_warning(), "is recovering"));
 	nic.is_recovering = true;

@@ -277,6 +277,31 @@ static void what_is_built_in_place_arrives(void **state)
 	apus_dp_queue_close(b[1]);
 }
 
+/* One poll gets past many bursts. Beyond those, the descriptor calls the sleeper back without its timer. */
+static void other_groups_hold_nothing_up(void **)
+{
+	struct apus_dp_queue *a = open_queue(0, 7411, 0), *b = open_queue(1, 7411, 0);
+	const struct apus_dp_addr other = apus_dp_addr_v4((const uint8_t[]){233, 252, 0, 9}, 7400);
+	struct pollfd readable = {apus_dp_queue_fd(b), POLLIN};
+	struct apus_dp_rx rx;
+
+	meet(a, b);
+	for (int count = 400; count <= 800; count += 400) {
+		for (int i = 0; i < count; i++)
+			assert_int_equal(send_to(a, other, "other", 5), 1);
+		assert_int_equal(send_to(a, address_of(1, 7411), "ours", 4), 1);
+		if (count > 512) {
+			assert_int_equal(apus_dp_queue_rx(b, 1, &rx), 0);
+			assert_int_equal(poll(&readable, 1, 0), 1);
+		}
+		assert_int_equal(apus_dp_queue_rx(b, 1, &rx), 1);
+		assert_int_equal(rx.length, 4);
+		apus_dp_queue_release(b, &rx, 1);
+	}
+	apus_dp_queue_close(a);
+	apus_dp_queue_close(b);
+}
+
 /* A group reaches every member on both ports but the sender's own queue, each with a copy to hold. */
 static void a_group_reaches_all_members(void **state)
 {
@@ -536,6 +561,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_burst_of_runs_arrives_whole),
 		cmocka_unit_test(what_is_built_in_place_arrives),
 		cmocka_unit_test(a_group_reaches_all_members),
+		cmocka_unit_test(other_groups_hold_nothing_up),
 		cmocka_unit_test(our_own_address_is_local),
 		cmocka_unit_test(what_cannot_be_is_refused),
 		cmocka_unit_test(both_ends_are_closed_and_opened_again),

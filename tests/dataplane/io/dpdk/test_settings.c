@@ -48,11 +48,11 @@ static void all_of_it_is_parsed(void **state)
 	assert_string_equal(s.device, "net_af_packet0");
 	assert_string_equal(s.arguments, "iface=va,qdisc_bypass=1");
 	assert_false(s.is_pci);
-	assert_memory_equal(s.ipv4, ((uint8_t[]){10, 77, 0, 1}), 4);
-	assert_int_equal(s.ipv4_bits, 24);
-	assert_memory_equal(s.gateway, ((uint8_t[]){10, 77, 0, 9}), 4);
-	assert_int_equal(s.ipv6_bits, 64);
-	assert_int_equal(s.ipv6[0], 0xfd);
+	assert_memory_equal(s.links[0].ipv4, ((uint8_t[]){10, 77, 0, 1}), 4);
+	assert_int_equal(s.links[0].ipv4_bits, 24);
+	assert_memory_equal(s.links[0].gateway, ((uint8_t[]){10, 77, 0, 9}), 4);
+	assert_int_equal(s.links[0].ipv6_bits, 64);
+	assert_int_equal(s.links[0].ipv6[0], 0xfd);
 	assert_memory_equal(s.mac, mac, 6);
 	assert_int_equal(s.neighbour_count, 2);
 	assert_memory_equal(s.neighbour[1].mac, mac, 6);

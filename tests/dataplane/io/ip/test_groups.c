@@ -433,6 +433,41 @@ static void sources_are_reported(void **state)
 	assert_int_equal(l->frame_count, 9);
 }
 
+static void settle(struct link *l)
+{
+	l->frame_count = 0;
+	link_run(l, 3 * APUS_NS_PER_SEC);
+}
+
+static void reports_describe_the_whole_host(void **state)
+{
+	struct link *l = *state;
+	const struct apus_ip_endpoint g = link_v4(239, 255, 0, 1, 0), a = link_v4(10, 1, 0, 1, 0),
+				      b = link_v4(10, 1, 0, 2, 0);
+
+	join_quietly(l, 1);
+	assert_int_equal(apus_ip_join_source(l->host[0], &g, &a, l->now), 0);
+	assert_int_equal(apus_ip_join_source(l->host[0], &g, &b, l->now), 0);
+	assert_int_equal(apus_ip_leave_source(l->host[0], &g, &b, l->now), 0);
+	settle(l);
+	assert_int_equal(l->frame_count, 0); /* all sources are wanted all along */
+	leave(l, 1);
+	settle(l);
+	expect_igmp(l, 1, "e0000016", "2200 0000 0000 0001 0300 0001 efff0001 0a010001");
+
+	input_igmp(l, "e0000001", "110a 0000 00000000",
+		   1); /* of version 2, which knows no sources */
+	assert_int_equal(apus_ip_join_source(l->host[0], &g, &b, l->now), 0);
+	settle(l);
+	assert_int_equal(apus_ip_leave_source(l->host[0], &g, &a, l->now), 0);
+	settle(l);
+	for (uint32_t i = 0; i < l->frame_count; i++)
+		expect_igmp(l, i, "efff0001", "1600 0000 efff0001");
+	assert_int_equal(apus_ip_leave_source(l->host[0], &g, &b, l->now), 0);
+	settle(l);
+	expect_igmp(l, 0, "e0000002", "1700 0000 efff0001");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -447,6 +482,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(mld_answers, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(mld_bad_queries, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(sources_are_reported, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(reports_describe_the_whole_host, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
