@@ -9,6 +9,7 @@ static struct apus_participant *participant;
 static struct apus_udp *udp;
 static struct apus_writer *writer;
 static struct apus_reader *reader;
+static struct apus_event_queue *queue;
 static struct deep *handler;
 static struct sockaddr_in group = {.sin_family = AF_INET};
 
@@ -28,10 +29,14 @@ void carrier_open(const char *port, struct deep *feed)
 	handler = feed;
 	participant = open_participant(0, NULL, settings);
 	must(apus_udp_open(participant, &options, &udp));
-	if (feed)
+	must(apus_event_queue_create(participant, &queue));
+	if (feed) {
 		writer = new_writer(participant, &quote_topic);
-	else
+		must(apus_event_queue_add_udp(queue, udp, NULL));
+	} else {
 		reader = new_reader(participant, &quote_topic);
+		must(apus_event_queue_add(queue, reader, NULL));
+	}
 	group.sin_port = htons(DEEP_PORT);
 	inet_pton(AF_INET, DEEP_GROUP, &group.sin_addr);
 }
@@ -54,11 +59,11 @@ void carrier_send(const struct tick_packet *packet)
 
 void carrier_receive(void)
 {
-	struct apus_datagram packets[APUS_UDP_BURST_MAX];
-	const int count = must(apus_udp_receive(udp, packets, APUS_UDP_BURST_MAX));
+	const struct apus_event *events;
+	const int count = must(apus_event_queue_take(queue, &events));
 
 	for (int i = 0; i < count; i++)
-		deep_apply(handler, packets[i].bytes, packets[i].length);
+		deep_apply(handler, events[i].datagram->bytes, events[i].datagram->length);
 	apus_worker_poll(participant, 0);
 }
 
@@ -69,5 +74,15 @@ void carrier_publish(const struct Quote *quote)
 
 bool carrier_take(struct Quote *quote_out)
 {
-	return must(apus_take_many(reader, quote_out, NULL, 1));
+	const struct apus_event *events;
+	const int count = must(apus_event_queue_take(queue, &events));
+
+	/* One quote is under way at a time. */
+	for (int i = 0; i < count; i++) {
+		if (events[i].kind != APUS_EVENT_SAMPLE)
+			continue;
+		*quote_out = *(const struct Quote *)events[i].value;
+		return true;
+	}
+	return false;
 }

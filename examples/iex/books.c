@@ -48,7 +48,7 @@ struct book *books_get(struct books *books, const void *padded_symbol)
 	book = place_of(books, key);
 	if (book->is_used)
 		return book;
-	*book = (struct book){.key = key, .is_used = true};
+	*book = (struct book){.key = key, .status = 'T', .is_used = true};
 	memcpy(book->symbol, padded_symbol, SYMBOL_BYTES);
 	for (int i = SYMBOL_BYTES; i-- > 0 && book->symbol[i] == ' ';)
 		book->symbol[i] = '\0';

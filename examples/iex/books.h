@@ -26,7 +26,9 @@ struct book {
 	uint64_t key; /* the symbol as the feed spells it */
 	struct side sides[2];
 	char symbol[SYMBOL_BYTES + 1];
-	bool is_used, has_changed_top, had_level, had_trade;
+	char status; /* as in a Quote */
+	bool is_halted_on_iex;
+	bool is_used, has_changed_top, had_level, had_quote, had_trade;
 };
 
 /** A hash table. All zero is empty. */

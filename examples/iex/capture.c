@@ -43,16 +43,21 @@ static size_t get16(const uint8_t *at)
 	return (size_t)at[0] << 8 | at[1];
 }
 
-static enum finding read_udp(struct frame f, size_t at, struct datagram *d)
+/* `d` gets as much of the datagram as the frame has. */
+static enum finding read_udp(struct frame f, size_t at, bool has_more, struct datagram *d)
 {
-	if (f.length < at + UDP_BYTES || f.length < at + get16(f.bytes + at + 4))
-		return CUT;
-	if (get16(f.bytes + at + 4) < UDP_BYTES || get16(f.bytes + at + 2) == 0)
+	size_t length;
+
+	if (f.length < at + UDP_BYTES || get16(f.bytes + at + 4) < UDP_BYTES ||
+	    get16(f.bytes + at + 2) == 0)
 		return OTHER;
 	memcpy(&d->to.v4.sin_port, f.bytes + at + 2, 2); /* both families have it there */
+	length = get16(f.bytes + at + 4);
 	d->bytes = f.bytes + at + UDP_BYTES;
-	d->length = get16(f.bytes + at + 4) - UDP_BYTES;
-	return FOUND;
+	d->length = (length < f.length - at ? length : f.length - at) - UDP_BYTES;
+	if (has_more)
+		return FRAGMENT;
+	return length <= f.length - at ? FOUND : CUT;
 }
 
 static enum finding read_ip(struct frame f, size_t at, struct datagram *d)
@@ -60,21 +65,20 @@ static enum finding read_ip(struct frame f, size_t at, struct datagram *d)
 	const uint8_t *ip;
 
 	if (f.length < at + IPV4_BYTES)
-		return CUT;
+		return OTHER;
 	ip = f.bytes + at;
 	if (ip[0] >> 4 == 4 && ip[9] == IPPROTO_UDP) {
 		d->to.v4 = (struct sockaddr_in){.sin_family = AF_INET};
 		memcpy(&d->to.v4.sin_addr, ip + 16, 4);
-		return get16(ip + 6) & 0x3fff ? FRAGMENT
-					      : read_udp(f, at + (size_t)(ip[0] & 15) * 4, d);
+		return get16(ip + 6) & 0x1fff ? OTHER
+					      : read_udp(f, at + (size_t)(ip[0] & 15) * 4,
+							 get16(ip + 6) & 0x2000, d);
 	}
-	if (ip[0] >> 4 != 6 || ip[6] != IPPROTO_UDP)
-		return ip[0] >> 4 == 6 && ip[6] == IPPROTO_FRAGMENT ? FRAGMENT : OTHER;
-	if (f.length < at + IPV6_BYTES)
-		return CUT;
+	if (ip[0] >> 4 != 6 || ip[6] != IPPROTO_UDP || f.length < at + IPV6_BYTES)
+		return OTHER;
 	d->to.v6 = (struct sockaddr_in6){.sin6_family = AF_INET6};
 	memcpy(&d->to.v6.sin6_addr, ip + 24, 16);
-	return read_udp(f, at + IPV6_BYTES, d);
+	return read_udp(f, at + IPV6_BYTES, false, d);
 }
 
 static enum finding read_frame(const struct link *link, struct frame f, struct datagram *d)
@@ -82,11 +86,11 @@ static enum finding read_frame(const struct link *link, struct frame f, struct d
 	size_t at = link->header_bytes, type;
 
 	if (f.length < at)
-		return CUT;
+		return OTHER;
 	type = link->ether_type_at < 0 ? ETHERTYPE_IP : get16(f.bytes + link->ether_type_at);
 	for (; type == ETHERTYPE_VLAN || type == 0x88a8 || type == 0x9100; at += 4) {
 		if (f.length < at + 4)
-			return CUT;
+			return OTHER;
 		type = get16(f.bytes + at + 2);
 	}
 	return type == ETHERTYPE_IP || type == ETHERTYPE_IPV6 ? read_ip(f, at, d) : OTHER;
@@ -96,14 +100,14 @@ struct capture capture_open(const char *path, const char *filter)
 {
 	char why[PCAP_ERRBUF_SIZE];
 	FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "rb");
-	struct capture c = {.path = path};
+	struct capture c = {.path = file == stdin ? "the capture" : path};
 	struct bpf_program program;
 
 	if (!file)
 		err(1, "%s", path);
 	c.pcap = pcap_fopen_offline_with_tstamp_precision(file, PCAP_TSTAMP_PRECISION_NANO, why);
 	if (!c.pcap)
-		errx(1, "%s is no pcap or pcapng file (%s); unpack a compressed one first", path,
+		errx(1, "%s is no pcap or pcapng file (%s); unpack a compressed one first", c.path,
 		     why);
 	if (filter) {
 		if (pcap_compile(c.pcap, &program, filter, 1, PCAP_NETMASK_UNKNOWN) != 0 ||
@@ -126,6 +130,8 @@ bool capture_next(struct capture *c, struct datagram *datagram_out)
 			read_frame(link, (struct frame){bytes, header->caplen}, datagram_out);
 
 		c->frame_count++;
+		if (finding == OTHER || !c->is_own(datagram_out->bytes, datagram_out->length))
+			continue;
 		c->fragment_count += finding == FRAGMENT;
 		if (finding == CUT)
 			errx(1,
@@ -139,8 +145,10 @@ bool capture_next(struct capture *c, struct datagram *datagram_out)
 		if (finding == FOUND)
 			return true;
 	}
-	if (rc != PCAP_ERROR_BREAK)
+	if (rc != PCAP_ERROR_BREAK && !feof(pcap_file(c->pcap)))
 		errx(1, "%s: after frame %zu: %s", c->path, c->frame_count, pcap_geterr(c->pcap));
+	if (rc != PCAP_ERROR_BREAK && !c->is_quiet)
+		warnx("%s ends inside frame %zu, which is left out", c->path, c->frame_count + 1);
 	return false;
 }
 

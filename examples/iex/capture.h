@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the UDP datagrams of a pcap or pcapng file. A damaged file ends the program with a message. */
+/*
+ * Reads a feed's UDP datagrams from a pcap or pcapng file, and skips all other frames. A damaged file ends the program
+ * with a message. A file that ends inside a frame, as that of a killed capture does, only gives a warning.
+ */
 #ifndef APUS_EXAMPLES_IEX_CAPTURE_H
 #define APUS_EXAMPLES_IEX_CAPTURE_H
 
@@ -24,7 +27,11 @@ struct datagram {
 struct capture {
 	struct pcap *pcap;
 	const char *path;
-	size_t frame_count, fragment_count; /* so far; IP fragments are not put together */
+	/* Set by the caller: true if a datagram that begins with these bytes is of the feed. */
+	bool (*is_own)(const uint8_t *bytes, size_t length);
+	bool is_quiet; /* likewise: no warnings */
+	size_t frame_count,
+		fragment_count; /* so far; the feed's datagrams in IP fragments are left out */
 };
 
 /** "-" is the standard input. `filter` is an expression of tcpdump, or NULL. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Plays the UDP datagrams of a capture as their sender would, on the network that the APUS_ variables choose. */
+/* Plays the packets of IEX's DEEP feed in a capture as their sender would, on the network that the APUS_ variables choose. */
 #include "capture.h"
 
 #include <apus/apus.h>
@@ -15,10 +15,12 @@
 /* After a longer delay the schedule moves, so that no burst follows which the capture does not have. */
 #define LATE_MAX_NS APUS_MILLISECOND_NS
 #define PATIENCE_NS (10 * APUS_SECOND_NS)
+#define GROUPS_MAX  64
 
 static const char usage[] =
 	"usage: exchange [OPTION...] FILE\n"
 	"  FILE             pcap or pcapng; - is the standard input\n"
+	"  --groups         plays nothing, and prints the feed's groups as options for the handler\n"
 	"  --rate N         datagrams a second (default 20000)\n"
 	"  --speed FACTOR   keeps the capture's pauses instead, divided by FACTOR\n"
 	"  --filter TEXT    plays only the frames that this expression of tcpdump selects\n"
@@ -27,6 +29,7 @@ static const char usage[] =
 
 static double rate = 20000, speed;
 static const char *filter, *host, *port;
+static bool lists_groups;
 
 static int64_t now_ns(void)
 {
@@ -73,6 +76,47 @@ static bool is_group(const union address *a)
 					   : IN6_IS_ADDR_MULTICAST(&a->v6.sin6_addr);
 }
 
+/* A packet begins with the version of IEX-TP, a reserved byte, and the protocol 0x8004. */
+static bool is_deep(const uint8_t *bytes, size_t length)
+{
+	return length >= 4 && bytes[0] == 1 && bytes[2] == 0x04 && bytes[3] == 0x80;
+}
+
+static void complain_of_nothing(const struct capture *capture, bool has_unicast)
+{
+	warnx("%s has no %s", capture->path,
+	      has_unicast ? "multicast of IEX's DEEP feed; --to plays unicast too"
+			  : "packet of IEX's DEEP 1.0 feed");
+}
+
+static int list_groups(struct capture *capture)
+{
+	char lines[GROUPS_MAX][128], address[INET6_ADDRSTRLEN];
+	bool has_unicast = false;
+	size_t count = 0;
+
+	capture->is_quiet = true;
+	for (struct datagram d; count < GROUPS_MAX && capture_next(capture, &d);) {
+		size_t idx = 0;
+
+		has_unicast |= !is_group(&d.to);
+		if (!is_group(&d.to))
+			continue;
+		getnameinfo(&d.to.any, sizeof(d.to), address, sizeof(address), NULL, 0,
+			    NI_NUMERICHOST);
+		snprintf(lines[count], sizeof(lines[count]), "--group %s --port %u", address,
+			 ntohs(d.to.v4.sin_port));
+		while (strcmp(lines[idx], lines[count]) != 0)
+			idx++;
+		if (idx == count)
+			puts(lines[count++]);
+	}
+	if (count == 0)
+		complain_of_nothing(capture, has_unicast);
+	capture_close(capture);
+	return count == 0;
+}
+
 static double positive(void)
 {
 	char *end;
@@ -87,10 +131,11 @@ static void parse(int argc, char **argv)
 {
 	static const struct option known[] = {
 		{"rate", 1, 0, 'r'}, {"speed", 1, 0, 's'}, {"filter", 1, 0, 'f'}, {"to", 1, 0, 't'},
-		{"port", 1, 0, 'p'}, {"help", 0, 0, 'h'},  {0, 0, 0, 0}};
+		{"port", 1, 0, 'p'}, {"help", 0, 0, 'h'},  {"groups", 0, 0, 'g'}, {0, 0, 0, 0}};
 
 	for (int letter; (letter = getopt_long(argc, argv, "", known, NULL)) != -1;) {
 		switch (letter) {
+		case 'g': lists_groups = true; break;
 		case 'r': rate = positive(); break;
 		case 's': speed = positive(); break;
 		case 'f': filter = optarg; break;
@@ -114,16 +159,21 @@ int main(int argc, char **argv)
 	struct apus_udp *udp;
 	struct datagram d;
 	size_t sent = 0;
+	bool has_unicast = false;
 	int rc;
 
 	parse(argc, argv);
+	capture = capture_open(argv[optind], filter);
+	capture.is_own = is_deep;
+	if (lists_groups)
+		return list_groups(&capture);
 	if (host && getaddrinfo(host, port, &numeric, &to) != 0)
 		errx(2, "--to %s --port %s: write both in numbers", host, port);
-	capture = capture_open(argv[optind], filter);
 	if ((rc = apus_participant_create(NULL, &participant, NULL, 0)) != 0 ||
 	    (rc = apus_udp_open(participant, &options, &udp)) != 0)
 		errx(1, "%s", apus_last_error(rc));
 	while (capture_next(&capture, &d)) {
+		has_unicast |= !is_group(&d.to);
 		if (!to && !is_group(&d.to))
 			continue;
 		await_turn(&d);
@@ -132,11 +182,10 @@ int main(int argc, char **argv)
 	}
 	printf("played %zu of %zu frames\n", sent, capture.frame_count);
 	if (capture.fragment_count)
-		warnx("%s: %zu IP fragments were left out", capture.path, capture.fragment_count);
+		warnx("%s: %zu packets of the feed are in IP fragments, and were left out",
+		      capture.path, capture.fragment_count);
 	if (sent == 0)
-		warnx("%s has no UDP %s", capture.path,
-		      to || !capture.frame_count ? "datagram"
-						 : "multicast; --to plays unicast too");
+		complain_of_nothing(&capture, has_unicast);
 	apus_participant_destroy(participant);
 	capture_close(&capture);
 	if (to)

@@ -6,7 +6,7 @@ if not have_idl or not libpcap.found()
 endif
 iex_programs = []
 foreach name, parts : {'exchange': ['capture.c'],
-                       'handler': ['books.c', 'deep.c', apus_idl.process('iex.idl')],
+                       'handler': ['books.c', 'deep.c', 'lines.c', apus_idl.process('iex.idl')],
                        'strategy': [apus_idl.process('iex.idl')]}
   iex_programs += executable(name, name + '.c', parts, dependencies: [apus_dep] + (name == 'exchange' ? [libpcap] : []))
 endforeach

@@ -4,68 +4,56 @@
  * quotes of its symbols. On the handler's host it reads shared memory, and otherwise or with APUS_SHM=off the network.
  * Usage: strategy [SYMBOL...]
  */
+#include "deep.h"
 #include "topics.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define BATCH 64
-
 static char **symbols;
 static struct Quote *latest; /* of each of them */
-static uint64_t trade_count, shares;
+static uint64_t trade_count, shares, break_count, broken_shares, odd_lots, extended_hours;
 
-/* Both return the number of samples that they have taken. */
-static int take_quotes(struct apus_reader *reader)
+static void on_quote(const struct Quote *quote)
 {
-	struct apus_sample_info infos[BATCH];
-	struct Quote quotes[BATCH];
-	const int count = must(apus_take_many(reader, quotes, infos, BATCH));
-
-	for (int i = 0; i < count; i++)
-		for (int k = 0; infos[i].valid_data && symbols[k]; k++)
-			if (strcmp(quotes[i].symbol, symbols[k]) == 0)
-				latest[k] = quotes[i];
-	return count;
+	for (int k = 0; symbols[k]; k++)
+		if (strcmp(quote->symbol, symbols[k]) == 0)
+			latest[k] = *quote;
 }
 
-static int take_trades(struct apus_reader *reader)
+static void on_trade(const struct Trade *t)
 {
-	struct apus_sample_info infos[BATCH];
-	struct Trade trades[BATCH];
-	const int count = must(apus_take_many(reader, trades, infos, BATCH));
-
-	for (int i = 0; i < count; i++) {
-		trade_count += infos[i].valid_data;
-		shares += infos[i].valid_data ? trades[i].size : 0;
-	}
-	return count;
+	*(t->is_break ? &break_count : &trade_count) += 1;
+	*(t->is_break ? &broken_shares : &shares) += t->size;
+	odd_lots += !t->is_break && t->conditions & DEEP_ODD_LOT;
+	extended_hours += !t->is_break && t->conditions & DEEP_EXTENDED_HOURS;
 }
 
-static void run(struct apus_reader *quotes, struct apus_reader *trades)
+static void run(struct apus_participant *participant)
 {
-	struct apus_condition *has_quote, *has_trade;
-	struct apus_waitset *waitset;
+	struct apus_reader *quotes = new_reader(participant, &quote_topic);
+	struct apus_event_queue *queue;
+	int come = 0, gone = 0; /* writers */
 
-	must(apus_waitset_create(&waitset));
-	must(apus_reader_read_condition(quotes, NULL, &has_quote));
-	must(apus_reader_read_condition(trades, NULL, &has_trade));
-	must(apus_waitset_attach(waitset, has_quote));
-	must(apus_waitset_attach(waitset, has_trade));
-	for (bool is_live = true; is_live;) {
-		struct apus_matched_status status;
+	must(apus_event_queue_create(participant, &queue));
+	must(apus_event_queue_add(queue, quotes, NULL));
+	must(apus_event_queue_add(queue, new_reader(participant, &trade_topic), NULL));
+	while (come == 0 || gone < come) {
+		const struct apus_event *events;
+		int count;
 
-		apus_waitset_wait(waitset, NULL, 0, 100 * APUS_MILLISECOND_NS);
-		must(apus_reader_matched_status(trades, NULL, &status));
-		is_live =
-			status.total == 0 || status.current > 0 || apus_reader_matched(quotes) > 0;
-		while (take_quotes(quotes) + take_trades(trades) > 0)
-			continue;
+		must(apus_event_queue_wait(queue, APUS_INFINITE_NS));
+		count = must(apus_event_queue_take(queue, &events));
+		for (const struct apus_event *e = events; e < events + count; e++) {
+			come += e->kind == APUS_EVENT_WRITER_MATCHED;
+			gone += e->kind == APUS_EVENT_WRITER_GONE;
+			if (e->kind == APUS_EVENT_SAMPLE && e->source == quotes)
+				on_quote(e->value);
+			else if (e->kind == APUS_EVENT_SAMPLE)
+				on_trade(e->value);
+		}
 	}
-	apus_waitset_destroy(waitset);
-	apus_condition_destroy(has_quote);
-	apus_condition_destroy(has_trade);
 }
 
 int main(int argc, char **argv)
@@ -77,11 +65,16 @@ int main(int argc, char **argv)
 	if (!latest)
 		errx(1, "no memory");
 	must(apus_participant_create(NULL, &participant, NULL, 0));
-	run(new_reader(participant, &quote_topic), new_reader(participant, &trade_topic));
+	run(participant);
 	printf("%" PRIu64 " trades, %" PRIu64 " shares\n", trade_count, shares);
+	printf("%" PRIu64 " odd lots, %" PRIu64 " in extended hours, %" PRIu64
+	       " broken with %" PRIu64 " shares\n",
+	       odd_lots, extended_hours, break_count, broken_shares);
 	for (int k = 0; symbols[k]; k++) {
 		print_top(symbols[k], (struct level){latest[k].bid, latest[k].bid_size},
 			  (struct level){latest[k].ask, latest[k].ask_size});
+		if ((latest[k].status && latest[k].status != 'T') || latest[k].is_halted_on_iex)
+			fputs(" (halted)", stdout);
 		puts(latest[k].is_doubtful ? " (doubtful)" : "");
 	}
 	apus_participant_destroy(participant);
