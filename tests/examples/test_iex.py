@@ -116,7 +116,8 @@ class Iex(unittest.TestCase):
         self.assertIn("messages: 1000,", output)
         self.assertIn("pauses: p10 90, p25 90, p50 90 us", output)
         self.assertIn(f"traded: {sum(trades)} shares of 3 symbols", output)
-        expected = f"{len(trades)} trades, {sum(trades)} shares\n0 odd lots, 0 in extended hours, 0 broken with 0 shares\n"
+        expected = f"{len(trades)} trades, {sum(trades)} shares\n"
+        expected += "0 odd lots, 0 in extended hours, 0 broken with 0 shares\n"
         for symbol in symbols:
             bids, asks = (sorted(level for level in sides[symbol, kind].items() if level[1]) for kind in (b"8", b"5"))
             top = f"{symbol}: {bids[-1][1]} at {bids[-1][0] / 1e4:.4f}, {asks[0][1]} at {asks[0][0] / 1e4:.4f}"
