@@ -341,6 +341,19 @@ static void one_port_has_groups_on_several_interfaces(void **)
 	apus_udp_close(udp);
 }
 
+/* The options of release 0.8 end before `interface`. */
+static void shorter_options_still_open(void **)
+{
+	const struct apus_udp_options o = {offsetof(struct apus_udp_options, interface), 10378,
+					   .group = "233.252.0.8", .interface = "unread"};
+	struct apus_udp *udp;
+
+	must(apus_udp_open(handler, &o, &udp));
+	send_on(LAN, o.group, o.port, 1, 8);
+	expect(udp, 0, 1);
+	apus_udp_close(udp);
+}
+
 static const char *nth_group(uint32_t n)
 {
 	static char text[32];
@@ -743,6 +756,25 @@ static void dds_keeps_off_excluded_networks(void **)
 	exit(0);
 }
 
+/* DPDK's memory is fixed as it starts, so this needs a process of its own. */
+static void memory_follows_the_settings(void **)
+{
+	int status;
+	pid_t child;
+
+	if (!library)
+		skip();
+	fflush(NULL);
+	child = fork();
+	if (child == 0) {
+		handler = start("driven",
+				(const char *const[]){"rx.buffers", "8192", "dpdk.hugepages", "no",
+						      "dpdk.interfaces", "", NULL});
+		exit(!handler || apus_participant_destroy(handler));
+	}
+	assert_true(waitpid(child, &status, 0) == child && status == 0);
+}
+
 /* ---- a VLAN of the participant's DPDK port ---- */
 
 static void send_tagged(uint16_t vlan, uint16_t type, const uint8_t *packet, size_t length)
@@ -839,9 +871,11 @@ int main(int argc, char **argv)
 	const struct CMUnitTest in_children[] = {
 		TEST(a_process_leaves_as_it_ends),
 		TEST(dds_keeps_off_excluded_networks),
+		TEST(memory_follows_the_settings),
 	};
 	const struct CMUnitTest tests[] = {
 		TEST(one_port_has_groups_on_several_interfaces),
+		TEST(shorter_options_still_open),
 		TEST(one_port_has_500_groups),
 		TEST(a_waitset_has_500_ports),
 		TEST(broadcasts_go_both_ways),
