@@ -7,6 +7,7 @@
 #include <apus/status.h>
 
 #include "base/shared/fast_dds_layout.h"
+#include "toolkit/common/ros.h"
 #include "toolkit/common/session.h"
 
 #define POLL_MAX_NS (50 * NS_PER_MS)
@@ -19,15 +20,16 @@ int feed_open(struct feed *f, struct store *store, const struct topic_version *v
 	const struct apus_endpoint_options o = {
 		s->topic, version->type ? version->type : apus_type_opaque(s->keyed), s->type_name,
 		&qos};
-	struct apus_bytes user_data = {0};
+	char data[ROS_USER_DATA_BYTES + sizeof(APUS_FAST_DDS_LAYOUT_DATA)] = "";
 	int rc;
 
+	if (*version->ros_hash)
+		ros_user_data(version->ros_hash, data);
 	if (database_is_unconverted(&store->database, version)) {
 		const struct apus_type *type = catalog_from_files(store->catalog, s->type_name);
 
 		if (!type || publication_differs_in_fast_dds(s, type))
-			user_data = (struct apus_bytes){APUS_FAST_DDS_LAYOUT_DATA,
-							sizeof(APUS_FAST_DDS_LAYOUT_DATA) - 1};
+			strcat(data, APUS_FAST_DDS_LAYOUT_DATA);
 	}
 	qos.history = APUS_KEEP_ALL;
 	qos.depth = f->is_unfiltered ? APUS_FEED_UNFILTERED : 1;
@@ -38,7 +40,8 @@ int feed_open(struct feed *f, struct store *store, const struct topic_version *v
 	if (!expires)
 		qos.lifespan_ns = APUS_INFINITE_NS;
 	f->progress_ns = session_now_ns();
-	rc = apus_feed_new(store->participant, &o, reader, user_data, &f->writer);
+	rc = apus_feed_new(store->participant, &o, reader, (struct apus_bytes){data, strlen(data)},
+			   &f->writer);
 	return rc ? rc : apus_writer_set_demote_after(f->writer, APUS_INFINITE_NS);
 }
 

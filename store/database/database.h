@@ -15,6 +15,7 @@
 #ifndef APUS_STORE_DATABASE_H
 #define APUS_STORE_DATABASE_H
 
+#include <apus/ros_types.h>
 #include <apus/store.h>
 
 #include "base/shared/ranges.h"
@@ -30,8 +31,9 @@ struct topic_version {
 	int64_t last_id, last_value_id; /**< it has no later row, and no later value */
 	int64_t gap_logical_time;       /* gaps.c */
 	struct publication publication;
-	const struct apus_type *type;     /**< what its writers announced, or NULL */
-	const struct apus_type *key_type; /**< that `hasher` was made for */
+	char ros_hash[APUS_ROS_HASH_BYTES]; /**< what its writers announced, or "" */
+	const struct apus_type *type;       /**< what its writers announced, or NULL */
+	const struct apus_type *key_type;   /**< that `hasher` was made for */
 	struct apus_key_hasher *hasher;
 	struct topic_version *first_of_topic; /**< its `open` serves all versions of the topic */
 	struct topic_version *next_of_topic;
@@ -315,11 +317,11 @@ bool database_check(const char *path, const char *name);
 
 /* ---- topic_versions.c ---- */
 
-/** The version for a publication; a new one if need be. `type` may be NULL. NULL after a complaint. */
+/** The version for a publication; a new one if need be. `type` may be NULL, and `ros_hash` "". NULL after a complaint. */
 struct topic_version *database_version(struct database *d, const struct publication *publication,
-				       const struct apus_type *type);
-/** Either type may be NULL. */
-bool database_same_type(const struct apus_type *a, const struct apus_type *b);
+				       const struct apus_type *type, const char *ros_hash);
+/** True if two versions have the same TypeObject or none, and the same ROS hash or none. */
+bool database_same_type(const struct topic_version *a, const struct topic_version *b);
 struct topic_version *database_find_version(const struct database *d, int64_t id);
 
 /* ---- doubts.c: the calls read only the origin's GUID and place ---- */

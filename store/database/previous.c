@@ -101,7 +101,7 @@ void previous_compare(struct database *d, struct catalog *catalog)
 		struct comparison c = {&previous, d};
 
 		if (s->id == s->place && s->publication.qos.durability == APUS_PERSISTENT &&
-		    (c.version = database_version(d, &s->publication, s->type)))
+		    (c.version = database_version(d, &s->publication, s->type, s->ros_hash)))
 			compare_place(&c, s);
 	}
 	/* Without its log, that file does not know all that has followed. */

@@ -2,7 +2,8 @@
 /*
  * The tables of the store's file, and the upgrades of older files; see sql.h. A table has one entry for each:
  *
- *   shelves    combination of topic, type, partitions and QoS. The hash of the complete TypeObject identifies a type
+ *   shelves    combination of topic, type, partitions and QoS. The hash of the complete TypeObject identifies a type,
+ *              together with the RIHS01 hash of ROS, if any. `type_name` is then a blob: the name, a NUL and that hash as text
  *   samples    KEEP_LAST value or tombstone
  *   blocks     block of up to 512 KEEP_ALL rows or 32 KiB, of one origin and one commit. record.h has the encoding
  *   spans      range of consecutive numbers that the blocks hold. A span counts its rows, so a missing block shows

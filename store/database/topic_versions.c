@@ -56,6 +56,8 @@ static bool load_version(struct database *d, sqlite3_stmt *s, struct catalog *ca
 							  sqlite3_column_int(s, 5), words.qos});
 	if (!version)
 		return false;
+	if (strlen(text_at(s, 4)) < (size_t)sqlite3_column_bytes(s, 4))
+		ros_find_hash(strchr(text_at(s, 4), '\0') + 1, version->ros_hash);
 	version->id = sqlite3_column_int64(s, 0);
 	version->last_id = d->last_id;
 	version->gap_logical_time = gaps_read(sqlite3_column_int64(s, 10));
@@ -99,6 +101,19 @@ struct topic_version *database_find_version(const struct database *d, int64_t id
 	return version;
 }
 
+/* The hash follows a NUL, where releases up to 0.8 stop reading. */
+static void bind_type_name(sqlite3_stmt *s, int parameter, const struct topic_version *version)
+{
+	const char *name = version->publication.type_name;
+	char text[256 + APUS_ROS_HASH_BYTES];
+	const int bytes = snprintf(text, sizeof(text), "%.255s%c%s", name, '\0', version->ros_hash);
+
+	if (*version->ros_hash)
+		sqlite3_bind_blob(s, parameter, text, bytes, SQLITE_TRANSIENT);
+	else
+		sqlite3_bind_text(s, parameter, name, -1, SQLITE_STATIC);
+}
+
 static bool save_version(struct database *d, const struct topic_version *version)
 {
 	char qos[PUBLICATION_QOS_BYTES], names[QOS_PARTITIONS_MAX * 256], *end = names;
@@ -111,7 +126,7 @@ static bool save_version(struct database *d, const struct topic_version *version
 		end += snprintf(end, 256, "%.255s", publication->qos.partitions[i]) + 1;
 	sqlite3_bind_int(s, 3, publication->qos.durability == APUS_PERSISTENT);
 	sqlite3_bind_text(s, 4, publication->topic, -1, SQLITE_STATIC);
-	sqlite3_bind_text(s, 5, publication->type_name, -1, SQLITE_STATIC);
+	bind_type_name(s, 5, version);
 	sqlite3_bind_int(s, 6, publication->keyed);
 	sqlite3_bind_text(s, 7, publication_qos_text(&publication->qos, qos), -1, SQLITE_STATIC);
 	sqlite3_bind_blob(s, 8, names, (int)(end - names), SQLITE_STATIC);
@@ -127,7 +142,7 @@ static bool save_version(struct database *d, const struct topic_version *version
 	return !d->failed;
 }
 
-bool database_same_type(const struct apus_type *a, const struct apus_type *b)
+static bool same_objects(const struct apus_type *a, const struct apus_type *b)
 {
 	return a == b ||
 	       (a && b &&
@@ -136,14 +151,19 @@ bool database_same_type(const struct apus_type *a, const struct apus_type *b)
 			(struct apus_bytes){b->type_information, b->type_information_bytes}));
 }
 
+bool database_same_type(const struct topic_version *a, const struct topic_version *b)
+{
+	return same_objects(a->type, b->type) && strcmp(a->ros_hash, b->ros_hash) == 0;
+}
+
 struct topic_version *database_version(struct database *d, const struct publication *publication,
-				       const struct apus_type *type)
+				       const struct apus_type *type, const char *ros_hash)
 {
 	int64_t id = 1, place = 0;
 	struct topic_version *version;
 
 	for (version = d->versions; version; version = version->next) {
-		if (database_same_type(version->type, type) &&
+		if (same_objects(version->type, type) && strcmp(version->ros_hash, ros_hash) == 0 &&
 		    publication_equal(&version->publication, publication))
 			return version;
 		/* TRANSIENT samples must not displace those that are to outlast the store. */
@@ -158,6 +178,7 @@ struct topic_version *database_version(struct database *d, const struct publicat
 	version->id = id;
 	version->place = place ? place : id;
 	version->type = type;
+	ros_find_hash(ros_hash, version->ros_hash);
 	return save_version(d, version) ? version : NULL;
 }
 

@@ -77,8 +77,8 @@ static bool find_version(struct store *store, const struct source *s, struct wri
 						 first->payload_bytes);
 	w->key_type = s->type;
 	w->is_guess = s->guessed;
-	w->version =
-		database_version(&store->database, &publication, w->is_guess ? NULL : w->key_type);
+	w->version = database_version(&store->database, &publication,
+				      w->is_guess ? NULL : w->key_type, s->ros_hash);
 	if (!w->version)
 		return false;
 	/* The writer's type has not arrived. Another version of it has the same key. */

@@ -80,7 +80,7 @@ struct client {
 	int64_t moved_wall_ns; /**< when it came from other partitions; 0: it did not */
 	bool takes_identities, resumes;
 	bool keeps_all; /**< it is owed every logged row, of each version that it matches */
-	bool has_type;  /**< it announces a TypeObject */
+	bool has_type;  /**< it announces a TypeObject, or a ROS hash that it insists on */
 	bool repairs;   /**< it resumes only streams */
 	bool left;      /**< under the tap's lock, like the rest of this group */
 	bool has_announced;

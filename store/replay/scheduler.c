@@ -74,7 +74,9 @@ static struct client *make_client(struct store *store, const struct apus_graph_e
 	c->repairs = resumes && request->time_ns == INT64_MAX;
 	c->keeps_all = resumes || (c->takes_identities && e->qos->reliability == APUS_RELIABLE &&
 				   e->qos->history == APUS_KEEP_ALL);
-	c->has_type = e->minimal_hash != NULL;
+	c->has_type =
+		e->minimal_hash || (!e->qos->consistency.ignore_member_names &&
+				    apus_endpoint_info_ros_hash(e, (char[APUS_ROS_HASH_BYTES]){}));
 	c->served = -1;
 	c->resumes = c->has_announced = resumes;
 	c->due_ns = resumes ? 0 : store->discovered_ns;
@@ -484,6 +486,22 @@ static int64_t send_step(struct client *c)
 	return 0;
 }
 
+/* A reader whose type refuses a version would refuse it in each further round, and wait for its history for ever. */
+static void end_unmatched(struct client *c)
+{
+	const struct apus_guid feed = apus_writer_guid(c->feed.writer);
+
+	if (c->resumes || c->is_notice || !has_type_of(c, c->version) ||
+	    apus_pair_mismatch(c->store->participant, &feed, &c->guid, NULL, 0) <=
+		    APUS_POLICY_NONE) {
+		give_up(c, "it does not match");
+		return;
+	}
+	c->owed_doubts |= c->told_doubts;
+	warn(c, "it does not match");
+	search_from(c, c->version->next);
+}
+
 /* Returns when the next step is due; 0: at once. */
 static int64_t step(struct client *c)
 {
@@ -516,7 +534,7 @@ static int64_t step(struct client *c)
 			enter(c, SETTLING,
 			      c->requested.reliability == APUS_RELIABLE ? 0 : SETTLE_NS);
 		else if (is_over)
-			give_up(c, "it does not match");
+			end_unmatched(c);
 		else
 			return feed_soon(&c->feed);
 		break;

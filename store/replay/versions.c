@@ -44,7 +44,7 @@ static const struct verdict *verdict_of(const struct client *c, const struct top
 {
 	const struct verdict *v = c->verdicts;
 
-	while (v && !database_same_type(v->version->type, version->type))
+	while (v && !database_same_type(v->version, version))
 		v = v->next;
 	return v;
 }
@@ -65,7 +65,7 @@ const struct topic_version *versions_unknown(const struct client *c)
 		if (!may_fit(c, s))
 			continue;
 		first = first ? first : s;
-		differ |= !database_same_type(first->type, s->type);
+		differ |= !database_same_type(first, s);
 		unknown = unknown || verdict_of(c, s) ? unknown : s;
 	}
 	return differ ? unknown : NULL;
@@ -115,9 +115,8 @@ static bool is_in_round(const struct client *c, const struct topic_version *vers
 static bool share_feed(const struct client *c, const struct topic_version *a,
 		       const struct topic_version *b)
 {
-	return c->resumes ||
-	       (a->publication.qos.lifespan_ns == b->publication.qos.lifespan_ns &&
-		(c->has_type || (database_same_type(a->type, b->type) && a->place == b->place)));
+	return c->resumes || (a->publication.qos.lifespan_ns == b->publication.qos.lifespan_ns &&
+			      (c->has_type || (database_same_type(a, b) && a->place == b->place)));
 }
 
 bool versions_has_feed(const struct client *c, const struct topic_version *version)

@@ -8,7 +8,7 @@ foreach name, suite : {'types': 'unit', 'data': 'unit', 'features': 'unit', 'ord
                        'safety': 'unit', 'wheel': 'packaging',
                        'wide': 'unit', 'values': 'unit', 'properties': ['unit', 'extended'], 'waits': 'unit',
                        'processes': 'unit', 'conversions': 'unit', 'recordings': 'unit', 'events': 'unit',
-                       'hints': 'lint'}
+                       'msg_versions': 'unit', 'hints': 'lint'}
   test('python-' + name, find_program('../../scripts/lib/alone'), suite: suite, timeout: 300,
     args: [python.full_path(), '-m', 'pytest', '-q', '-p', 'no:cacheprovider', files('test_' + name + '.py')],
     env: {'BUILD': meson.project_build_root(), 'PYTHONPATH': meson.project_build_root() / 'python',

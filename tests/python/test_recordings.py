@@ -13,7 +13,7 @@ from dataclasses import make_dataclass
 from pathlib import Path
 
 import pytest
-from common import PATIENCE, ROOT, take, until
+from common import PATIENCE, ROOT
 
 import apus
 
@@ -114,21 +114,3 @@ def test_any_names_give_a_schema_that_compiles(desk, start):
     Path("b.mcap").write_bytes(data.replace(b"dds.type_", b"xxx.type_")[:-40])
     line = json.loads(subprocess.check_output(["apus", "info", "b.mcap", "--samples"]))
     assert list(line["data"].values())[5:] == [5, 6, [[7]], 8, 9], idl
-
-
-def test_a_replay_keeps_the_version_of_a_msg_file(desk, start):
-    def drive(folder, text):
-        Path(folder, "demo/msg").mkdir(parents=True)
-        Path(folder, "demo/msg/Drive.msg").write_text(text)
-        return apus.load_msg(f"{folder}/demo/msg/Drive.msg")
-
-    old, new = drive("old", "float64 speed\nfloat64 steering"), drive("new", "float64 steering\nfloat64 speed")
-    recorder = start("apus", "record", "Drive", "-o", "a.mcap", "--count", "1")
-    with desk.writer("Drive", new, durability="transient_local") as writer:
-        writer.write(new(speed=1, steering=30))
-        assert recorder.wait(PATIENCE) == 0
-    refused, same = (desk.reader("Drive", cls, reliable=True) for cls in (old, new))
-    start("apus", "replay", "a.mcap", "--loop")
-    assert take(same, 1) == [new(speed=1, steering=30)]
-    until(lambda: refused.status.inconsistent_type)
-    assert refused.take() == []

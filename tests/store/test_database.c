@@ -29,7 +29,7 @@ static struct topic_version *version_of(char *topic)
 
 	apus_qos_writer_default(&publication.qos);
 	publication.qos.durability = APUS_PERSISTENT;
-	return database_version(&d, &publication, NULL);
+	return database_version(&d, &publication, NULL, "");
 }
 
 static void reopen(void)

@@ -131,7 +131,7 @@ static void a_writer_waits_alone_for_its_type(void **)
 	assert_int_equal(database_count(&store.database), 3);
 	version = store.database.versions;
 	assert_true(version->next && version->next->type &&
-		    !database_same_type(version->type, version->next->type));
+		    !database_same_type(version, version->next));
 	answer_late(p, version->next);
 
 	assert_int_equal(store_stop(&store), 0);

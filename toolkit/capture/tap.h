@@ -33,7 +33,7 @@ struct source {
 	struct apus_unseen_time unseen; /**< of its participant */
 	struct publication publication;
 	struct policy_data data;            /**< as first announced */
-	char ros_hash[APUS_ROS_HASH_BYTES]; /**< in its USER_DATA; "" if there is none */
+	char ros_hash[APUS_ROS_HASH_BYTES]; /**< that it announces; "" if there is none */
 	/** The type, or NULL if unknown. Valid once `resolved` is set; see tap_await_type(). */
 	const struct apus_type *type;
 	bool resolved;
