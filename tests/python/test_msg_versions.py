@@ -86,7 +86,7 @@ def test_the_sample_file_with_two_versions(desk, start, versions):
     check_history(desk, [*drives(*versions), later])
 
 
-@pytest.mark.parametrize("user_data", [b""])
+@pytest.mark.parametrize("user_data", [b"", b"site=a", b"\0\xff;"])
 def test_a_replay_keeps_the_version_of_a_msg_file(desk, start, versions, user_data):
     old, new = versions
     recorder = start("apus", "record", "Drive", "-o", "a.mcap", "--count", "1")

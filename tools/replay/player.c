@@ -93,16 +93,33 @@ static int join_publisher(const struct player *p, struct apus_publisher **publis
 	return rc;
 }
 
+/* Adds the entry with the type hash to a USER_DATA that lacks it, and returns the new size. */
+static size_t add_ros_hash(const struct track *t, uint8_t *data, size_t bytes)
+{
+	char entry[ROS_USER_DATA_BYTES];
+	const size_t entry_bytes = ros_user_data(t->ros_hash, entry).bytes;
+
+	if (*t->ros_hash ? memmem(data, bytes, entry, entry_bytes - 1) != NULL
+			 : bytes || !t->is_ros)
+		return bytes;
+	if (bytes && data[bytes - 1] != ';')
+		data[bytes++] = ';';
+	if (bytes + entry_bytes > APUS_ENDPOINT_DATA_BYTES_MAX) {
+		complain("warning: %s of topic %s leaves no room for the type hash; it is left out",
+			 LAYOUT_POLICY_DATA(0), shown(t->name));
+		bytes = 0;
+	}
+	memcpy(data + bytes, entry, entry_bytes);
+	return bytes + entry_bytes;
+}
+
 static int create_writer(struct player *p, struct apus_writer_options o)
 {
 	static const char mark[] = APUS_FAST_DDS_LAYOUT_DATA;
 	static uint8_t decoded[POLICY_DATA_COUNT][APUS_ENDPOINT_DATA_BYTES_MAX + 2 + sizeof(mark)];
 	struct apus_bytes policies[POLICY_DATA_COUNT] = {{0}};
-	char ros_data[ROS_USER_DATA_BYTES];
 	const int rc = join_publisher(p, &o.publisher);
 
-	if (p->track->is_ros || (*p->track->ros_hash && !p->track->is_unconverted))
-		policies[0] = ros_user_data(p->track->ros_hash, ros_data);
 	for (size_t i = 0; i < POLICY_DATA_COUNT; i++) {
 		const char *text = p->track->data.texts[i];
 		size_t bytes;
@@ -119,6 +136,8 @@ static int create_writer(struct player *p, struct apus_writer_options o)
 	/* The recording of a replay has the mark already. With a type, it no longer holds. */
 	if (apus_user_data_has_fast_dds_layout(policies[0]))
 		policies[0].bytes -= sizeof(mark) - 1;
+	policies[0] = (struct apus_bytes){decoded[0],
+					  add_ros_hash(p->track, decoded[0], policies[0].bytes)};
 	if (p->track->is_unconverted && !p->track->type && !p->track->is_ros) {
 		memcpy(decoded[0] + policies[0].bytes, mark, sizeof(mark));
 		policies[0] = (struct apus_bytes){decoded[0], policies[0].bytes + sizeof(mark) - 1};
