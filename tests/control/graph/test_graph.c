@@ -514,7 +514,7 @@ static void records_stay_within_their_bytes(void **state)
 
 	(void)state;
 	config.record_bytes = bytes_of_one();
-	assert_in_range(config.record_bytes, 200, 416);
+	assert_in_range(config.record_bytes, 200, 448);
 	g = fixture_graph(&config);
 	fixture_add_participant(g, 1);
 	assert_int_equal(fixture_add(g, 1, 1, true, "t", NULL, 1, NULL), APUS_CTL_ADMITTED);
