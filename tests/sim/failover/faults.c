@@ -6,6 +6,7 @@
 #include "store/database/sql.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 static int running;
 static bool has_lost_disk;
@@ -48,6 +49,11 @@ static void restart(struct actor *a)
 	if (loses_disk) {
 		trace(a, "loses its disk");
 		a->has_lost_disk = true;
+		/* With an empty file it is a new store, which no writer can tell from a further one. */
+		if (access(path, F_OK) != 0) {
+			a->committed_before = a->committed;
+			a->committed = 0;
+		}
 		memcpy(a->path, path, sizeof(path));
 	}
 	pause_for(draw_duration());

@@ -127,7 +127,8 @@ void ledger_check_stored(const struct actor *a, int order, int stores)
 
 	for (struct actor *store = model.actors; store->role == STORE; store++) {
 		ledger_commit(store);
-		count += (int)(store->committed >> order & 1);
+		count += (int)((store->committed >> order & 1) +
+			       (store->committed_before >> order & 1));
 	}
 	if (count < stores)
 		fail(a, "takes order %d for confirmed, but %d of %d stores have it", order, count,

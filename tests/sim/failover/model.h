@@ -41,8 +41,9 @@ struct actor {
 
 	struct store *store;
 	char path[256];
-	bool has_lost_disk; /* or a part of it */
-	int64_t committed;  /* a bit for each order that it has had on a disk */
+	bool has_lost_disk;       /* or a part of it */
+	int64_t committed;        /* a bit for each order that it has had on its disk */
+	int64_t committed_before; /* the same for the disk that an empty one has replaced */
 
 	/* A gateway. With a lag, each of its runs also has a clock that is a minute further behind. */
 	int64_t lag_ns;
