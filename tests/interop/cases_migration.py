@@ -51,7 +51,8 @@ def wstring():
         live = sub(world, "Notes", NOTE_IDL, "--filter", "number = 500")
         equal(first(live), NOTE, "live")
         recorder = world.apus("record", "-o", recording, "--filter", "number = 500", *idl(world, NOTE_IDL))
-        writer.wait_event(lambda event: event.get("acknowledged") == 3, "the acknowledgements", 40)
+        # The recorder may add a reader for the store, which announces the type that Fast DDS leaves out.
+        writer.wait_event(lambda event: event.get("acknowledged", 0) >= 3, "the acknowledgements", 40)
         for process in (writer, live, recorder):
             process.stop()
         expect(all("wchar_bytes" not in process.errors for process in (store, live, recorder)), "a needless warning")
