@@ -187,7 +187,7 @@ static void an_expired_request_is_not_handed_to_the_replier(void **)
 static void a_call_does_not_outlast_its_time_out_for_room(void **)
 {
 	struct apus_qos qos;
-	struct tick reply;
+	struct tick reply = {};
 
 	apus_qos_writer_default(&qos);
 	qos.history = APUS_KEEP_ALL;

@@ -151,7 +151,7 @@ struct frame {
 static bool tap(enum link idx, struct frame *f)
 {
 	struct {
-		struct cmsghdr head;
+		alignas(struct cmsghdr) char head[CMSG_LEN(0)];
 		struct tpacket_auxdata about;
 	} control = {};
 	struct msghdr message = {.msg_iov = &(struct iovec){f->bytes, sizeof(f->bytes)},
