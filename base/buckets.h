@@ -79,7 +79,8 @@ static APUS_ALWAYS_INLINE uint32_t apus_buckets_find(const struct apus_buckets *
 }
 
 /** The bucket of an index, or the empty one where it belongs. */
-static inline uint32_t apus_buckets_locate(const struct apus_buckets *b, uint32_t hash, uint32_t idx)
+static inline uint32_t apus_buckets_locate(const struct apus_buckets *b, uint32_t hash,
+					   uint32_t idx)
 {
 	uint32_t at = apus_buckets_home(b, hash);
 

@@ -65,7 +65,8 @@ static APUS_ALWAYS_INLINE uint32_t apus_treap_recount(const struct apus_treap_op
 	uint32_t total = 0, left;
 
 	for (uintptr_t at = top; at != ops->none; at = apus_treap_child(ops, owner, at, !is_right))
-		total += 1 + apus_treap_size(ops, owner, apus_treap_child(ops, owner, at, is_right));
+		total +=
+			1 + apus_treap_size(ops, owner, apus_treap_child(ops, owner, at, is_right));
 	left = total;
 	for (uintptr_t at = top; left; at = apus_treap_child(ops, owner, at, !is_right)) {
 		*ops->size(owner, at) = left;

@@ -18,8 +18,8 @@ struct apus_heap_ops {
 
 /** Moves the item at position `at` to where it belongs among `count` items, in O(log n).
  *  A position beyond them is ignored. */
-[[gnu::always_inline]] static inline void apus_heap_fix(const struct apus_heap_ops *ops, void *owner,
-							size_t count, size_t at)
+[[gnu::always_inline]] static inline void apus_heap_fix(const struct apus_heap_ops *ops,
+							void *owner, size_t count, size_t at)
 {
 	if (at >= count)
 		return;

@@ -53,8 +53,7 @@ const char *apus_ctl_graph_key_mismatch(const struct apus_ctl_graph *g, const st
 }
 
 /* A ROS 2 endpoint has its hash in its USER_DATA since Iron. */
-bool apus_ctl_ros_hash(const struct apus_wire_endpoint_record *record,
-			char *hash_out)
+bool apus_ctl_ros_hash(const struct apus_wire_endpoint_record *record, char *hash_out)
 {
 	static const char key[] = "typehash=RIHS01_";
 	const struct apus_bytes data = apus_wire_endpoint_record_data(record).user_data;
@@ -81,7 +80,8 @@ static const char *ros_conflict(const struct apus_ctl_endpoint *writer,
 	const bool is_apus =
 		reader->is_local || reader->participant->record.vendor == APUS_WIRE_VENDOR;
 
-	if (!apus_ctl_ros_hash(writer->record, offered) || !apus_ctl_ros_hash(reader->record, wanted) ||
+	if (!apus_ctl_ros_hash(writer->record, offered) ||
+	    !apus_ctl_ros_hash(reader->record, wanted) ||
 	    memcmp(offered, wanted, sizeof(wanted)) == 0)
 		return NULL;
 	if (!is_apus)

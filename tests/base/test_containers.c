@@ -37,7 +37,8 @@ static struct node {
 
 static struct node *node_of(const struct apus_treap_ops *ops, uintptr_t node)
 {
-	return ops->has_pointers ? &nodes[(node - (uintptr_t)nodes) / sizeof(*nodes)] : &nodes[node];
+	return ops->has_pointers ? &nodes[(node - (uintptr_t)nodes) / sizeof(*nodes)]
+				 : &nodes[node];
 }
 
 static void *child_of(void *owner, uintptr_t node, bool is_right)
@@ -74,7 +75,8 @@ static uint32_t check_tree(struct apus_treap_ops *ops, uintptr_t at, uint32_t lo
 		return 0;
 	n = node_of(ops, at);
 	assert_true(n->is_in && n->key >= low && n->key < high && n->priority <= priority_max);
-	size = 1 + check_tree(ops, apus_treap_child(ops, ops, at, false), low, n->key, n->priority) +
+	size = 1 +
+	       check_tree(ops, apus_treap_child(ops, ops, at, false), low, n->key, n->priority) +
 	       check_tree(ops, apus_treap_child(ops, ops, at, true), n->key + 1, high, n->priority);
 	assert_true(!ops->size || n->size == size);
 	return size;
@@ -108,8 +110,8 @@ static void a_treap_keeps_order_priorities_and_sizes(void **)
 			}
 			n->is_in = !n->is_in;
 			count = n->is_in ? count + 1 : count - 1;
-			assert_int_equal(check_tree(&indexed, index_root, 0, UINT32_MAX, UINT32_MAX),
-					 count);
+			assert_int_equal(
+				check_tree(&indexed, index_root, 0, UINT32_MAX, UINT32_MAX), count);
 			assert_int_equal(check_tree(&linked, (uintptr_t)pointer_root, 0, UINT32_MAX,
 						    UINT32_MAX),
 					 count);
@@ -183,7 +185,8 @@ static void a_hash_table_finds_exactly_its_items(void **)
 
 		/* Odd seeds have few hashes, near the end of the table, so runs are long and wrap. */
 		for (uint32_t i = 0; i < ITEMS; i++)
-			items[i] = (struct item){seed % 2 ? ~(below(4) << 27) : below(UINT32_MAX), i};
+			items[i] =
+				(struct item){seed % 2 ? ~(below(4) << 27) : below(UINT32_MAX), i};
 		for (uint32_t step = 0; step < STEPS; step++) {
 			const uint32_t idx = below(ITEMS);
 

@@ -452,10 +452,10 @@ static void a_participant_tells_its_name(const Participant &other)
 
 template <class Endpoint> static void a_qos_is_read_changed_and_set(const Participant &participant)
 {
-	std::vector<std::string> names;
+	std::vector<std::string> names(20);
 
-	for (int i = 0; i < 20; i++)
-		names.push_back("p" + std::to_string(i));
+	for (size_t i = 0; i < names.size(); i++)
+		names[i] = "p" + std::to_string(i);
 	std::optional<Endpoint> endpoint(std::in_place, participant, "Changed",
 					 Qos().keep_last(3).partitions(names));
 	Qos qos = endpoint->qos().value();

@@ -113,7 +113,8 @@ static size_t heap_count(const struct mcap_cursor *c)
 
 static bool is_before(const void *heap, size_t i, size_t j)
 {
-	const struct loaded *a = (const struct loaded *)heap + i, *b = (const struct loaded *)heap + j;
+	const struct loaded *a = (const struct loaded *)heap + i,
+			    *b = (const struct loaded *)heap + j;
 
 	return a->next_ns != b->next_ns ? a->next_ns < b->next_ns : a->file_offset < b->file_offset;
 }
