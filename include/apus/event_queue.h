@@ -141,7 +141,7 @@ APUS_API int apus_event_queue_wait(struct apus_event_queue *queue, int64_t timeo
 APUS_API int apus_event_queue_fd(struct apus_event_queue *queue);
 
 /** A condition of <apus/waitset.h> that is true while a take would return events. Any thread.
- *  Returns 0, APUS_EINVAL, APUS_ENOMEM or APUS_ECLOSED. */
+ *  The caller frees it with apus_condition_destroy(). Returns 0, APUS_EINVAL, APUS_ENOMEM or APUS_ECLOSED. */
 APUS_API int apus_event_queue_condition(struct apus_event_queue *queue,
 					struct apus_condition **condition_out);
 

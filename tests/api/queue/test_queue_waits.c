@@ -15,6 +15,7 @@
 static struct rig rig;
 static struct apus_writer *writer;
 static struct apus_waitset *waitset;
+static struct apus_condition *condition;
 static sem_t taken;
 
 static void spin(void)
@@ -36,14 +37,14 @@ static void sleep_on_descriptor(void)
 
 static void sleep_in_waitset(void)
 {
-	struct apus_condition *condition;
+	struct apus_condition *ready;
 
 	if (!waitset) {
 		assert_int_equal(apus_waitset_create(&waitset), 0);
 		assert_int_equal(apus_event_queue_condition(rig.queue, &condition), 0);
 		assert_int_equal(apus_waitset_attach(waitset, condition), 0);
 	}
-	assert_int_equal(apus_waitset_wait(waitset, &condition, 1, PATIENCE), 1);
+	assert_int_equal(apus_waitset_wait(waitset, &ready, 1, PATIENCE), 1);
 }
 
 /* The pauses vary, so that samples meet the receiver before, in and after its sleep. */
@@ -90,6 +91,8 @@ static void run(enum route route, const char *mode, void (*await)(void))
 	assert_int_equal(pthread_join(thread, &result), 0);
 	assert_non_null(result);
 	apus_waitset_destroy(waitset);
+	apus_condition_destroy(condition);
+	condition = nullptr;
 	waitset = nullptr;
 	route_close(&rig.pair);
 }

@@ -687,6 +687,18 @@ static void the_last_member_leaves(void **)
 	await_igmp(B, o.group, IGMP_V2_LEAVE);
 }
 
+/* The leak sanitizer calls this. It cannot follow a participant that is left open into a worker's mapped memory. */
+static bool leaves_participant;
+
+/* NOLINTNEXTLINE */
+int __lsan_is_turned_off(void);
+
+/* NOLINTNEXTLINE */
+__attribute__((visibility("default"))) int __lsan_is_turned_off(void)
+{
+	return leaves_participant;
+}
+
 /* These two come before the handler has started DPDK. */
 static void a_process_leaves_as_it_ends(void **)
 {
@@ -703,6 +715,7 @@ static void a_process_leaves_as_it_ends(void **)
 				(struct apus_udp_options){.port = 10378, .group = "233.252.0.12"});
 			close(pipe_fds[1]);
 			status = (int)read(pipe_fds[0], &status, 1);
+			leaves_participant = !destroys;
 			exit(destroys ? apus_participant_destroy(handler) : status);
 		}
 		await_igmp(LAN, "233.252.0.12", IGMP_V3_REPORT);
