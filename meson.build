@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 project('apus', 'c', 'cpp',
-  version: '0.8.0',
+  version: '0.9.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.1',
   default_options: ['c_std=gnu2x', 'warning_level=2', 'buildtype=release', 'b_ndebug=false'])

@@ -33,7 +33,7 @@ extern "C" {
 
 /** Semantic version of this header. Compare with apus_version() to detect a mismatched library. */
 #define APUS_VERSION_MAJOR 0
-#define APUS_VERSION_MINOR 8
+#define APUS_VERSION_MINOR 9
 #define APUS_VERSION_PATCH 0
 
 /** A duration that never ends, in every field and argument that ends in `_ns`. */

@@ -2,7 +2,7 @@
 <!-- SPDX-License-Identifier: Apache-2.0 -->
 <package format="3">
   <name>rmw_apus</name>
-  <version>0.8.0</version>
+  <version>0.9.0</version>
   <description>The ROS 2 middleware interface on Apus, which must be installed first.</description>
   <maintainer email="maintainers@apus.invalid">Apus maintainers</maintainer>
   <license>Apache-2.0</license>

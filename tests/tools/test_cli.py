@@ -94,7 +94,7 @@ def usage():
     code, out, _ = run("sub", "--help")
     expect(code == 0 and "--filter EXPR" in out, "sub --help")
     code, out, _ = run("--version")
-    expect(code == 0 and out == "apus 0.8.0\n", f"--version prints {out!r}")
+    expect(code == 0 and out == "apus 0.9.0\n", f"--version prints {out!r}")
     code, out, err = run()
     expect(code == 2 and out == "" and "Usage" in err, "no words at all")
 
