@@ -51,6 +51,9 @@ if is_lto and not get_option('b_lto')
   add_project_link_arguments(is_fat ? '-fno-lto' : lto_link_args, language: ['c', 'cpp'])
 endif
 
+# Code that no sample passes, or that waits for a disk, gains nothing from -O3, which takes longer to compile.
+cold = get_option('optimization') == '3' ? ['optimization=2'] : []
+
 # Installed commands find the library from their own place, so the installed tree can be moved.
 libdir_from_bindir = get_option('prefix') / get_option('libdir')
 if not get_option('libdir').startswith('/') and not get_option('bindir').startswith('/')

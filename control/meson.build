@@ -11,4 +11,4 @@ subdir('config')
 subdir('security')
 subdir('participant')
 control_lib = static_library('apus_control', control_sources,
-  include_directories: root, dependencies: [xxhash, liburing, threads], pic: true)
+  include_directories: root, dependencies: [xxhash, liburing, threads], pic: true, override_options: cold)

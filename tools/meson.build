@@ -15,6 +15,7 @@ subdir('ros')
 apus = executable('apus', command_sources,
   'apus/apus.c', 'apus/cmd_config.c', 'apus/cmd_doctor.c', 'apus/cmd_filter.c', 'apus/cmd_ls.c', 'apus/cmd_pub.c', 'apus/cmd_shm.c', 'apus/cmd_sub.c', 'apus/cmd_worker.c', 'apus/host_check.c', 'apus/host_routes.c',
   'apus/lines.c', 'apus/listing.c', 'apus/meter.c', 'apus/offer.c', 'apus/overview.c', 'apus/printer.c', 'apus/readers.c', 'apus/unmatched.c',
+  override_options: cold,
   include_directories: root, dependencies: [command_deps, idl_deps, apus_dep, jansson, threads], c_args: [idl_args, script_args],
   link_with: toolkit_lib, install: true,
   install_rpath: ':'.join([command_rpath, have_idl ? idl_rpath : '']).strip(':'))

@@ -47,7 +47,7 @@ idl_types_sources = files('names.c', 'refuse.c', 'tree.c', 'types.c', 'unit.c', 
   'source/pragmas.c', 'source/preprocess.c', 'source/symbols.c', 'source/text.c', 'source/values.c')
 idl_amend_lib = static_library('idl_amend', 'amend.c', files('../../wire/plist/plist.c', '../../wire/xtypes/typeid.c',
   '../../wire/xtypes/typeobject.c'), include_directories: root, implicit_include_directories: false, pic: true,
-  dependencies: [libmd, idl_headers], override_options: ['b_sanitize=none'])
+  dependencies: [libmd, idl_headers], override_options: cold + ['b_sanitize=none'])
 idl_types_lib = static_library('idl_types', 'identity.c', 'load.c', 'locate.c', idl_types_sources, c_args: idl_path_args,
   link_with: idl_amend_lib,
   include_directories: root, implicit_include_directories: false, dependencies: idl_headers)

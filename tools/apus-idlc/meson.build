@@ -4,7 +4,7 @@
 apus_idlc = executable('apus-idlc', 'main.c', 'msg.c', '../../toolkit/idl/locate.c', '../../toolkit/idl/names.c',
   ros_type_sources,
   link_with: idl_codec_lib, include_directories: root, dependencies: libmd, c_args: idl_path_args,
-  link_depends: have_idl ? idlc_plugin : [], override_options: ['b_sanitize=none'], install: not meson.is_subproject())
+  link_depends: have_idl ? idlc_plugin : [], override_options: cold + ['b_sanitize=none'], install: not meson.is_subproject())
 if not meson.is_cross_build() # there, the parent project finds the build machine's on the PATH
   meson.override_find_program('apus-idlc', apus_idlc)
 endif
