@@ -34,7 +34,7 @@ SLOW = re.compile(r"""
   | ^dpdk/(.*fastdds|(loss-10|unicast|4-mb|4-mb-loss-10|ipv6)/af_packet/cyclone|loss-10/af_xdp)
   | ^(feeds|deployment)/.*af_packet | ^feeds/.*io_uring | ^priority/.*ipv6
   | ^security/((cyclone|fastdds)/(sign|encrypt-origin|payloads|authentication|rsa)|two-networks-(?!socket))
-  | ^(qos/(liveliness|deadline|lifespan|deadline-change)|links|trouble|mismatch|ecn)/.*fastdds
+  | ^(qos/(liveliness|deadline|lifespan|deadline-change)|links|trouble|mismatch)/.*fastdds
   | ^(ipv6|worker|best-effort-reader|volatile-late-joiner)/.*fastdds | ^filter/99.9
   | ^(loss-30|writer/(matrix|50-mb|faults))/?.*(cyclone|fastdds)
   | ^nictest/(flap/(?!down)|split/(?!io_uring)) | ^store/repair/.*right-clock | ^release/live/.*/load$
