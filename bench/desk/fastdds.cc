@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The desk's quotes over Fast DDS, on UDP or its shared-memory transport. Data sharing takes no keyed type.
- * It has large buffers, preallocated samples and frequent heartbeats. The writers are asynchronous, because only
- * its sending thread packs samples, and a datagram for each would not keep up with the feed.
+ * It has large buffers, preallocated samples and frequent heartbeats. The writers are synchronous: on one core, that
+ * gives a higher rate than a sending thread that packs samples.
  * A listener takes the samples in the receive thread. The reading loop sleeps, and so leaves its core to that thread.
  */
 #include "bench/desk/desk.h"
@@ -178,7 +178,7 @@ void carrier_prepare()
 {
 	must(desk.type == DESK_QUOTE && desk.route != DESK_PORT,
 	     "this carrier has only --type quote, and no port");
-	desk.window = 4096; /* an asynchronous writer would accept the whole flood at once */
+	desk.window = 4096; /* so that the reader's socket does not overflow */
 }
 
 void carrier_open(bool is_reader)
@@ -191,7 +191,6 @@ void carrier_open(bool is_reader)
 				   domain, participant_qos()),
 			   "no participant");
 	type.register_type(participant);
-	writer_qos.publish_mode().kind = ASYNCHRONOUS_PUBLISH_MODE;
 	heartbeat_period(writer_qos) = Duration_t(0, 10'000'000);
 
 	Publisher *publisher = participant->create_publisher(PUBLISHER_QOS_DEFAULT);
@@ -228,7 +227,7 @@ void carrier_close()
 	DomainParticipantFactory::get_instance()->delete_participant(participant);
 }
 
-/* The sending thread needs the core more than a loop that has nothing to write. */
+/* The thread that gets the acknowledgements needs the core more than a loop that has nothing to write. */
 void carrier_poll()
 {
 	sched_yield();

@@ -48,7 +48,9 @@ UDP = {
 }
 PORT = {name: SHARED_MEMORY[name]
         for name in (TICKS, LEADING, "quotes in bursts, 64 topics", "books in bursts, 16 topics", FLOOD)}
-# Debian's Cyclone DDS runs over UDP only.
+# Fast DDS's highest rate is below that of the leading feed, so its delay would only grow with the length of a run.
+OTHER_FEEDS = {CYCLONE: (LEADING, FLOOD), FAST_DDS: (FLOOD,)}
+# Cyclone DDS's iceoryx plug-in does not serve the QoS of the leading feed.
 OTHER_DDS = {"UDP": {CYCLONE: "desk_cyclone", FAST_DDS: "desk_fastdds"}, "shared memory": {FAST_DDS: "desk_fastdds"}}
 # Further ways to read the leading feed in shared memory. The references have no counterpart.
 BY_TAKES = ["--call", "values"]
@@ -71,7 +73,7 @@ def contenders(transport: str, name: str, options: list[str], more: dict[str, li
     return [Row(topic, HAND, "desk_hand", options, modes=("stream",)),
             Row(topic, AERON, "desk_aeron", options, modes=("stream",)),
             *(Row(topic, label, program, options, AERON, ("stream",), second_reference=HAND)
-              for label, program in OTHER_DDS[transport].items() if name in (LEADING, FLOOD)),
+              for label, program in OTHER_DDS[transport].items() if name in OTHER_FEEDS[label]),
             *(Row(topic, label, "desk_apus", options + words, AERON, ("stream",), second_reference=HAND)
               for label, words in ways.items())]
 

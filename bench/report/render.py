@@ -195,7 +195,12 @@ def summary_table(rows: list[Result]) -> str:
     """The medians of the leading feed's delay over each transport, and then those of its highest rate."""
     def figure(part: Figures, topic: str, label: str, columns: Sequence[Column]) -> str:
         texts = [one.say(median) for one in columns if (median := part.median(topic, label, one.key))]
-        return texts[0] + "".join(f" ({text})" for text in texts[1:]) if texts else NO_RUNS
+        flood = [row for row in rows if row["topic"] == topic.replace(desk.LEADING, desk.FLOOD)]
+        rates = [rate for other in placed(flood).values() for key in other.runs if key[1] == label
+                 if (rate := other.median(*key, RATE.key))]
+        if not texts:
+            return "Falls behind" if rates and max(rates) < desk.USUAL_RATE else NO_RUNS
+        return texts[0] + "".join(f" ({text})" for text in texts[1:])
 
     def line(transport: str, feed: str, columns: Sequence[Column]) -> list[str]:
         topic, is_port = f"{transport}, {feed}", transport in desk.PORTS
@@ -205,7 +210,8 @@ def summary_table(rows: list[Result]) -> str:
         others = [label * (label in desk.OTHER_DDS.get(transport, ())) for label in (desk.CYCLONE, desk.FAST_DDS)]
         return [", ".join(filter(None, [ROUTE_NAMES.get(transport, transport),
                                         " / ".join(part.placement for part in parts)])),
-                *(label and (" / ".join(figure(part, topic, label, columns) for part in parts) or NO_RUNS)
+                *(label and (" / ".join(dict.fromkeys(figure(part, topic, label, columns) for part in parts))
+                             or NO_RUNS)
                   for label in (ours, "" if is_port else desk.AERON, *others, desk.FRAMES if is_port else desk.HAND))]
 
     figures = {"Delay, p50 (p99)": (desk.LEADING, TABLES["desk"][1]), "Highest rate": (desk.FLOOD, (RATE,))}

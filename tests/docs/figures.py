@@ -101,6 +101,13 @@ class Tables(unittest.TestCase):
         self.assertIn("| shared memory, near | 150 ns (900 ns) | Not measured |  | Not measured | 100 ns (900 ns) |",
                       rendered("desk.summary", "desk", *rows))
 
+    def test_the_summary_names_a_peer_that_is_slower_than_the_feed(self):
+        flood = f"shared memory, {desk.FLOOD}"
+        for rate, text in ((4e4, "Falls behind"), (4e5, "Not measured")):
+            rows = (made_up(self.FEED, "Apus", near=self.delays(150)),
+                    made_up(flood, desk.FAST_DDS, near={"samples_per_second": [rate]}))
+            self.assertIn(f"| 150 ns (900 ns) | Not measured |  | {text} |", rendered("desk.summary", "desk", *rows))
+
     def test_ports_lead_and_stay_apart(self):
         rows = (made_up(self.FEED, "Apus", near=self.delays(150)),
                 made_up(f"memif, {desk.LEADING}", "bare frames", near=self.delays(200)),
