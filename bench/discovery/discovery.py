@@ -46,6 +46,9 @@ def run(program, arguments, keystore, count=packets, wrapper=()):
     namespace = f"apus-bulk-{os.getpid()}"
     subprocess.run(["ip", "netns", "add", namespace], check=True)
     processes = []
+    # Otherwise the participants would announce all that earlier runs have killed.
+    folder = tempfile.TemporaryDirectory()
+    fresh = os.environ | {"XDG_RUNTIME_DIR": folder.name, "APUS_STATS_DIRECTORY": f"{folder.name}/stats"}
     try:
         subprocess.run(["ip", "-n", namespace, "link", "set", "lo", "up", "multicast", "on"],
                        check=True)
@@ -55,7 +58,7 @@ def run(program, arguments, keystore, count=packets, wrapper=()):
             processes.append(subprocess.Popen(["ip", "netns", "exec", namespace, *wrapper, program, "0",
                                                *map(str, words)],
                                               stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                              stderr=subprocess.DEVNULL, text=True, env=os.environ | secured))
+                                              stderr=subprocess.DEVNULL, text=True, env=fresh | secured))
         for process in processes:
             process.stdout.readline() # it runs
         for process in processes:
@@ -69,6 +72,7 @@ def run(program, arguments, keystore, count=packets, wrapper=()):
         for process in processes:
             process.wait()
         subprocess.run(["ip", "netns", "del", namespace], check=False)
+        folder.cleanup()
 
 
 def crowd(programs, count, rounds, keystore):
@@ -119,10 +123,8 @@ def usage(namespace: str, idle_seconds: float) -> dict[str, float]:
 
 def robot(program: str, count: int, idle_seconds: float = 6) -> dict[str, float]:
     """Returns the figures of one start, or none if a match has not delivered."""
-    with tempfile.TemporaryDirectory() as folder:
-        figures, used = run(program, [[ROBOT_TOPICS, count, idx] for idx in range(count)], None,
-                            lambda namespace: usage(namespace, idle_seconds),
-                            (AS_USER, str(20000 + os.getpid() % 30000), "env", "XDG_RUNTIME_DIR=" + folder))
+    figures, used = run(program, [[ROBOT_TOPICS, count, idx] for idx in range(count)], None,
+                        lambda namespace: usage(namespace, idle_seconds), (AS_USER, str(20000 + os.getpid() % 30000)))
     if not all(one["complete"] for one in figures):
         return {}
     return {"start_ns": 1e9 * max(one["seconds"] for one in figures),
