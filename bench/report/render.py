@@ -193,28 +193,27 @@ def compared_rows(rows: list[Result], topic: str) -> list[Result]:
 
 def summary_table(rows: list[Result]) -> str:
     """The medians of the leading feed's delay over each transport, and then those of its highest rate."""
-    def figure(part: Figures, topic: str, label: str, columns: Sequence[Column]) -> str:
-        texts = [one.say(median) for one in columns if (median := part.median(topic, label, one.key))]
+    def figure(part: Figures, topic: str, label: str, column: Column) -> str:
+        if median := part.median(topic, label, column.key):
+            return str(column.say(median))
         flood = [row for row in rows if row["topic"] == topic.replace(desk.LEADING, desk.FLOOD)]
         rates = [rate for other in placed(flood).values() for key in other.runs if key[1] == label
                  if (rate := other.median(*key, RATE.key))]
-        if not texts:
-            return "Falls behind" if rates and max(rates) < desk.USUAL_RATE else NO_RUNS
-        return texts[0] + "".join(f" ({text})" for text in texts[1:])
+        return "Falls behind" if rates and max(rates) < desk.USUAL_RATE else NO_RUNS
 
-    def line(transport: str, feed: str, columns: Sequence[Column]) -> list[str]:
+    def line(transport: str, feed: str, column: Column) -> list[str]:
         topic, is_port = f"{transport}, {feed}", transport in desk.PORTS
         found = [row for row in rows if row["topic"] == topic]
         ours = desk.BY_POLL if any(row["label"] == desk.BY_POLL for row in found) else desk.APUS
-        parts = [part for part in placed(found).values() if part.median(topic, ours, columns[0].key)]
+        parts = [part for part in placed(found).values() if part.median(topic, ours, column.key)]
         others = [label * (label in desk.OTHER_DDS.get(transport, ())) for label in (desk.CYCLONE, desk.FAST_DDS)]
         return [", ".join(filter(None, [ROUTE_NAMES.get(transport, transport),
                                         " / ".join(part.placement for part in parts)])),
-                *(label and (" / ".join(dict.fromkeys(figure(part, topic, label, columns) for part in parts))
+                *(label and (" / ".join(dict.fromkeys(figure(part, topic, label, column) for part in parts))
                              or NO_RUNS)
                   for label in (ours, "" if is_port else desk.AERON, *others, desk.FRAMES if is_port else desk.HAND))]
 
-    figures = {"Delay, p50 (p99)": (desk.LEADING, TABLES["desk"][1]), "Highest rate": (desk.FLOOD, (RATE,))}
+    figures = {"Median delay": (desk.LEADING, TABLES["desk"][1][0]), "Highest rate": (desk.FLOOD, RATE)}
     return table(["Figure", "Transport, cores", "Apus", "Aeron", desk.CYCLONE, desk.FAST_DDS, "Bare reference"],
                  [[title, *line(transport, *what)] for title, what in figures.items()
                   for transport in ("memif", *desk.ROUTES)], "").rstrip()

@@ -84,8 +84,8 @@ class Tables(unittest.TestCase):
         rows = (made_up(self.FEED, "Apus", near=self.delays(150), far=self.delays(400)),
                 made_up(self.FEED, "Aeron", near=self.delays(100), far=self.delays(500)))
         summary, table = (rendered(name, "desk", *rows) for name in ("desk.summary", "desk"))
-        self.assertIn("| shared memory, near / far | 150 ns (900 ns) / 400 ns (900 ns) |", summary)
-        self.assertIn("| 100 ns (900 ns) / 500 ns (900 ns) |  | Not measured", summary)
+        self.assertIn("| shared memory, near / far | 150 ns / 400 ns |", summary)
+        self.assertIn("| 100 ns / 500 ns |  | Not measured", summary)
         self.assertIn(f"| shared memory, far | {desk.LEADING} | Apus | 400 ns | 900 ns |", table)
         self.assertNotIn("never", summary + table)
 
@@ -93,12 +93,12 @@ class Tables(unittest.TestCase):
         row = made_up(self.FEED, "Apus", far=self.delays(400))
         self.assertIn("The cores were never near", rendered("desk", "desk", row))
         self.assertNotIn("never far", rendered("desk", "desk", row))
-        self.assertIn("| shared memory, far | 400 ns (900 ns) |", rendered("desk.summary", "desk", row))
+        self.assertIn("| shared memory, far | 400 ns |", rendered("desk.summary", "desk", row))
 
     def test_the_summary_leaves_out_a_placement_that_only_a_reference_met(self):
         rows = (made_up(self.FEED, "Apus", near=self.delays(150)),
                 made_up(self.FEED, desk.HAND, near=self.delays(100), far=self.delays(300)))
-        self.assertIn("| shared memory, near | 150 ns (900 ns) | Not measured |  | Not measured | 100 ns (900 ns) |",
+        self.assertIn("| shared memory, near | 150 ns | Not measured |  | Not measured | 100 ns |",
                       rendered("desk.summary", "desk", *rows))
 
     def test_the_summary_names_a_peer_that_is_slower_than_the_feed(self):
@@ -106,7 +106,7 @@ class Tables(unittest.TestCase):
         for rate, text in ((4e4, "Falls behind"), (4e5, "Not measured")):
             rows = (made_up(self.FEED, "Apus", near=self.delays(150)),
                     made_up(flood, desk.FAST_DDS, near={"samples_per_second": [rate]}))
-            self.assertIn(f"| 150 ns (900 ns) | Not measured |  | {text} |", rendered("desk.summary", "desk", *rows))
+            self.assertIn(f"| 150 ns | Not measured |  | {text} |", rendered("desk.summary", "desk", *rows))
 
     def test_ports_lead_and_stay_apart(self):
         rows = (made_up(self.FEED, "Apus", near=self.delays(150)),
@@ -115,7 +115,7 @@ class Tables(unittest.TestCase):
                 made_up(f"AF_XDP, {desk.FLOOD}", "Apus", far={"samples_per_second": [3e6]}))
         summary, delays, rates = (rendered(name, "desk", *rows) for name in ("desk.summary", "desk", "desk.rate"))
         self.assertEqual(summary.splitlines()[2:5:2], [
-            "| Delay, p50 (p99) | DPDK on memif, near | 400 ns (900 ns) |  |  |  | 200 ns (900 ns) |",
+            "| Median delay | DPDK on memif, near | 400 ns |  |  |  | 200 ns |",
             "|  | kernel UDP socket" + " | Not measured" * 5 + " |"])
         self.assertIn(f"| memif, near | {desk.LEADING} | bare frames | 200 ns | 900 ns |\n"
                       "|  |  | Apus | 400 ns, 2.0× | 900 ns |\n| shared memory, near |", delays)
