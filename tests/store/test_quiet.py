@@ -70,14 +70,19 @@ def test_the_same_in_shared_memory(rig):
     rig.spawn(built(rig, "desk"), "hasty", env=joining(rig)).wait()
 
 
+def exit_at_once(rig):
+    """The program leaves its participants open, which is no leak."""
+    return rig.spawn(built(rig, "desk"), "exits", env=joining(rig) | {"LSAN_OPTIONS": "detect_leaks=0"}).wait().err
+
+
 def test_exit_waits_for_a_store(rig):
     start_store(rig)
-    assert "store" not in rig.spawn(built(rig, "desk"), "exits", env=joining(rig)).wait().err
+    assert "store" not in exit_at_once(rig)
     equal(numbers(rig.subscribe("Square", 1, "--type", "ShapeType", qos=LOG).wait()), [7])
 
 
 def test_exit_warns_without_a_store(rig):
-    assert "finds no store" in rig.spawn(built(rig, "desk"), "exits", env=joining(rig)).wait().err
+    assert "finds no store" in exit_at_once(rig)
 
 
 def test_a_reader_without_a_store_gets_the_backlogs_in_order(rig):

@@ -459,11 +459,11 @@ static void a_flush_never_waits_for_a_reader_that_never_blocks(void **)
 	assert_int_equal(flush_each_write(ROUTE_SHM, true), 0);
 }
 
-/* The reader answers only between the flushes. Each of them would sleep 50 times if it waited for room. */
+/* The reader answers only between the flushes. Each one that waits for room until its time is over starts a pause. */
 static void flushes_seldom_wait_for_a_reader_that_their_thread_drives(void **)
 {
 	struct pair p;
-	long sleeps = 0;
+	int pauses = 0;
 
 	pair_open(&p, ROUTE_UDP, NULL);
 	assert_int_equal(pair_new_reader(&p, p.route.r, &p.reader), 0);
@@ -474,16 +474,16 @@ static void flushes_seldom_wait_for_a_reader_that_their_thread_drives(void **)
 	for (int round = 0; round < 20; round++) {
 		for (int32_t x = 0; x < BURST / 2; x++)
 			assert_int_equal(pair_write(&p, x), 0);
-		sleeps -= thread_sleeps();
 		assert_int_equal(apus_writer_flush(p.writer), 0);
-		sleeps += thread_sleeps();
 		/* The pause does not end within the test, however slow the machine is. */
-		if (p.writer->dp->impatient_until.ns)
+		if (p.writer->dp->impatient_until.ns) {
+			pauses += p.writer->dp->impatient_until.ns != INT64_MAX;
 			p.writer->dp->impatient_until.ns = INT64_MAX;
+		}
 		for (int32_t x = 0; x < BURST / 2; route_poll(&p.route))
 			x += apus_take_next(p.reader, &(struct apus_shape_extended){0}, NULL, NULL);
 	}
-	assert_in_range(sleeps, 0, 250);
+	assert_in_range(pauses, 1, 5);
 	route_close(&p.route);
 }
 
