@@ -15,12 +15,15 @@ static void must(int rc, const char *what)
 /* Capacities as the run needs them; everything else as it is by default. */
 static void set_limits(struct apus_config *c, const struct bulk_options *o)
 {
+	const char *stats_directory = getenv("APUS_STATS_DIRECTORY");
 	static const char *const limits[] = {"limits.local_endpoints", "limits.remote_writers",
 					     "limits.remote_readers", "limits.matches"};
 	char number[32];
 
 	snprintf(number, sizeof(number), "%u", o->domain);
 	must(apus_config_set(c, "domain", number, NULL, 0), "domain");
+	if (stats_directory)
+		must(apus_config_set(c, "stats.directory", stats_directory, NULL, 0), "stats");
 	if (o->crowd) {
 		must(apus_config_set(c, "shm", "off", NULL, 0), "shm"); /* as the peers have it */
 		return;
