@@ -316,8 +316,6 @@ static int64_t send_content(struct apus_requester *rq, const struct content *c,
 	if (seq != 0)
 		return seq;
 	w = rq->service.writer;
-	if (o->replier)
-		apus_dp_writer_show(w);
 	apus_dp_writer_turn(w);
 	seq = prepare_writer(rq, deadline, o->replier);
 	apus_dp_worker_end_turn(w->worker);
