@@ -43,8 +43,8 @@ struct apus_dp_resume *apus_dp_start_create(int64_t since_ns);
 void apus_dp_start_destroy(struct apus_dp_resume *start);
 /** Adds changes that the reader has had. Returns false if they are invalid, or do not fit. */
 bool apus_dp_start_add(struct apus_dp_resume *start, const struct apus_feed_range *range);
-/** The reader is to get only what so many stores have; 0: live samples too. */
-void apus_dp_start_confirm(struct apus_dp_resume *start, uint32_t stores);
+/** The reader is to get only what so many stores have; 0: live samples too. Returns false without memory. */
+bool apus_dp_start_confirm(struct apus_dp_resume *start, uint32_t stores);
 /** The reader is to get only these numbers of one stream; see struct apus_stream_range. */
 void apus_dp_start_limit(struct apus_dp_resume *start, const struct apus_guid *stream,
 			 apus_seq first, apus_seq last);

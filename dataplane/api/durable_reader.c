@@ -5,6 +5,8 @@
 #include "base/log.h"
 #include "dataplane/reader/durable/resume.h"
 
+#include <stdlib.h>
+
 #define PAGE_ORIGINS (APUS_DP_RECEIVED_PAGE / APUS_DP_ORIGIN_RANGES)
 
 static_assert(APUS_DP_RESUME_WRITERS_MAX <= PAGE_ORIGINS * APUS_DP_RECEIVED_PAGES,
@@ -53,9 +55,11 @@ bool apus_dp_start_add(struct apus_dp_resume *start, const struct apus_feed_rang
 	return true;
 }
 
-void apus_dp_start_confirm(struct apus_dp_resume *start, uint32_t stores)
+bool apus_dp_start_confirm(struct apus_dp_resume *start, uint32_t stores)
 {
 	start->stores = stores;
+	start->votes = stores > 1 ? calloc(start->capacity, sizeof(*start->votes)) : nullptr;
+	return stores <= 1 || start->votes;
 }
 
 void apus_dp_start_limit(struct apus_dp_resume *start, const struct apus_guid *stream,

@@ -9,6 +9,8 @@ with_store = {
   'link_with': toolkit_lib}
 test('store_database', executable('test_database', 'test_database.c', kwargs: with_store),
   suite: ['unit', 'slow'], timeout: 400)
+test('store_votes', executable('test_votes', 'test_votes.c', '../api/support/allocations.c',
+  dependencies: [apus_internal_dep, cmocka], link_args: wrap), suite: 'unit')
 if have_idl
   test('store_intake', executable('test_intake', 'test_intake.c', kwargs: with_store,
     link_args: '-Wl,--wrap=apus_type_fetch'), suite: 'unit', timeout: 120)

@@ -58,15 +58,17 @@ static int check_selection(const struct apus_reader_options *o)
 	return 0;
 }
 
-static void select_samples(struct apus_dp_resume *start, const struct apus_reader_options *o)
+static int select_samples(struct apus_dp_resume *start, const struct apus_reader_options *o)
 {
-	if (o->confirmed_only)
-		apus_dp_start_confirm(start, o->stores ? o->stores : 1);
+	if (o->confirmed_only && !apus_dp_start_confirm(start, o->stores ? o->stores : 1))
+		return apus_fail(APUS_ENOMEM,
+				 "reader \"%s\": there is no memory to count the stores", o->topic);
 	if (o->range) {
 		const struct apus_guid stream = apus_stream_guid(o->topic, o->range->stream);
 
 		apus_dp_start_limit(start, &stream, o->range->first, o->range->last);
 	}
+	return 0;
 }
 
 int apus_ctl_reader_create_resuming(struct apus_participant *participant,
@@ -95,8 +97,9 @@ int apus_ctl_reader_create_resuming(struct apus_participant *participant,
 		return apus_fail(APUS_EQOS, "reader \"%s\": to resume, it must %s", options->topic,
 				 lack);
 	rc = apus_ctl_position_read(start, options->topic, &p);
+	if (rc == 0)
+		rc = select_samples(p, options);
 	if (rc == 0) {
-		select_samples(p, options);
 		apus_dp_start_request(p, &request);
 		all.group_data = apus_ctl_request_encode(&request, true, room);
 		o.data = &all;

@@ -11,7 +11,13 @@
  */
 #include "dataplane/reader/durable/resume.h"
 
-#include <stdlib.h>
+static struct apus_dp_vote *votes_of(const struct apus_dp_reader_state *feed,
+				     const struct apus_dp_resume_writer *w)
+{
+	const struct apus_dp_resume *p = feed->reader->durable.resume;
+
+	return p->votes ? p->votes[w - p->writers].at : nullptr;
+}
 
 /* The feed of a vote for changes that the reader has yet to admit, or NULL. */
 static const struct apus_dp_reader_state *voter_of(const struct apus_dp_reader *r,
@@ -28,9 +34,11 @@ static const struct apus_dp_reader_state *voter_of(const struct apus_dp_reader *
 static struct apus_dp_vote *vote_of(const struct apus_dp_reader_state *feed,
 				    const struct apus_dp_resume_writer *w)
 {
-	for (size_t i = 0; w->votes && i < APUS_STORES_MAX; i++)
-		if (voter_of(feed->reader, w, &w->votes[i]) == feed)
-			return &w->votes[i];
+	struct apus_dp_vote *votes = votes_of(feed, w);
+
+	for (size_t i = 0; votes && i < APUS_STORES_MAX; i++)
+		if (voter_of(feed->reader, w, &votes[i]) == feed)
+			return &votes[i];
 	return NULL;
 }
 
@@ -38,13 +46,14 @@ static struct apus_dp_vote *vote_of(const struct apus_dp_reader_state *feed,
 static uint32_t count_holders(const struct apus_dp_reader_state *feed,
 			      const struct apus_dp_resume_writer *w, apus_seq seq)
 {
+	const struct apus_dp_vote *votes = votes_of(feed, w);
 	struct apus_dp_stores stores = {0};
 
 	apus_dp_stores_add(&stores, feed->durable.store_id);
-	for (size_t i = 0; w->votes && i < APUS_STORES_MAX; i++) {
-		const struct apus_dp_reader_state *voter = voter_of(feed->reader, w, &w->votes[i]);
+	for (size_t i = 0; i < APUS_STORES_MAX; i++) {
+		const struct apus_dp_reader_state *voter = voter_of(feed->reader, w, &votes[i]);
 
-		if (voter && w->votes[i].seq >= seq)
+		if (voter && votes[i].seq >= seq)
 			apus_dp_stores_add(&stores, voter->durable.store_id);
 	}
 	return stores.count;
@@ -54,13 +63,11 @@ static uint32_t count_holders(const struct apus_dp_reader_state *feed,
 static bool add_vote(const struct apus_dp_reader_state *feed, struct apus_dp_resume_writer *w,
 		     apus_seq seq)
 {
-	struct apus_dp_vote *vote = vote_of(feed, w);
+	struct apus_dp_vote *votes = votes_of(feed, w), *vote = vote_of(feed, w);
 
-	if (!w->votes)
-		w->votes = calloc(APUS_STORES_MAX, sizeof(*w->votes));
-	for (size_t i = 0; !vote && w->votes && i < APUS_STORES_MAX; i++)
-		if (!voter_of(feed->reader, w, &w->votes[i]))
-			vote = &w->votes[i];
+	for (size_t i = 0; !vote && i < APUS_STORES_MAX; i++)
+		if (!voter_of(feed->reader, w, &votes[i]))
+			vote = &votes[i];
 	if (vote)
 		*vote = (struct apus_dp_vote){
 			.seq = seq, .match_id = feed->match_id, .slot = feed->slot};
@@ -100,14 +107,15 @@ bool apus_dp_confirm_holds(const struct apus_dp_reader_state *feed,
 			   const struct apus_dp_resume_writer *w)
 {
 	const struct apus_dp_resume *p = feed->reader->durable.resume;
+	const struct apus_dp_vote *votes = votes_of(feed, w);
 
 	if (p->stores <= 1)
 		return false;
 	if (vote_of(feed, w) || !apus_dp_confirm_has_quorum(p, false))
 		return true;
 	/* The stores fill each other's holes, but not those of retention. */
-	for (size_t i = 0; w->votes && !feed->durable.horizon.seq && i < APUS_STORES_MAX; i++)
-		if (voter_of(feed->reader, w, &w->votes[i]))
+	for (size_t i = 0; !feed->durable.horizon.seq && i < APUS_STORES_MAX; i++)
+		if (voter_of(feed->reader, w, &votes[i]))
 			return true;
 	return false;
 }

@@ -35,18 +35,13 @@ struct apus_dp_resume *apus_dp_resume_new(uint32_t capacity, bool compares)
 	return NULL;
 }
 
-static void fini_origin(struct apus_dp_resume_writer *w)
-{
-	apus_ranges_fini(&w->ahead);
-	free(w->votes);
-}
-
 void apus_dp_resume_free(struct apus_dp_resume *p)
 {
 	if (!p)
 		return;
 	for (uint32_t i = 0; i < p->count; i++)
-		fini_origin(&p->writers[i]);
+		apus_ranges_fini(&p->writers[i].ahead);
+	free(p->votes);
 	free(p->writers);
 	free(p->index);
 	free(p);
@@ -88,9 +83,18 @@ struct apus_dp_resume_writer *apus_dp_resume_find(struct apus_dp_resume *p,
 	return p->found < p->count ? &p->writers[p->found] : NULL;
 }
 
+static bool grow_votes(struct apus_dp_resume *p)
+{
+	struct apus_dp_votes *more = reallocarray(p->votes, 2 * (size_t)p->capacity, sizeof(*more));
+
+	if (more)
+		p->votes = more;
+	return more != nullptr;
+}
+
 static bool grow(struct apus_dp_resume *p)
 {
-	uint32_t *index = p->capacity < p->capacity_max
+	uint32_t *index = p->capacity < p->capacity_max && (!p->votes || grow_votes(p))
 				  ? calloc(4 * (size_t)p->capacity, sizeof(*index))
 				  : NULL;
 	struct apus_dp_resume_writer *more =
@@ -137,13 +141,15 @@ static void forget_oldest(struct apus_dp_resume *p)
 		struct apus_dp_resume_writer *w = &p->writers[i];
 
 		if (w->time_ns > time_ns || (w->time_ns == time_ns && i - kept >= count)) {
+			if (p->votes)
+				p->votes[kept] = p->votes[i];
 			p->writers[kept++] = *w;
 			continue;
 		}
 		if (w->last && w->time_ns >= p->since_ns && w->time_ns < INT64_MAX)
 			p->since_ns = w->time_ns + 1;
 		p->forgotten_ns = apus_seq_max(p->forgotten_ns, w->time_ns);
-		fini_origin(w);
+		apus_ranges_fini(&w->ahead);
 	}
 	p->count = kept;
 	build_index(p);
@@ -158,6 +164,8 @@ struct apus_dp_resume_writer *apus_dp_resume_find_or_add(struct apus_dp_resume *
 		return w;
 	if (p->count == p->capacity && !grow(p))
 		forget_oldest(p);
+	if (p->votes)
+		p->votes[p->count] = (struct apus_dp_votes){};
 	w = &p->writers[p->count++];
 	*w = (struct apus_dp_resume_writer){.guid = *guid, .time_ns = INT64_MIN};
 	add_to_index(p, p->count - 1);

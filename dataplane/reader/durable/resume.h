@@ -51,6 +51,10 @@ struct apus_dp_vote {
 	uint32_t slot;
 };
 
+struct apus_dp_votes {
+	struct apus_dp_vote at[APUS_STORES_MAX];
+};
+
 /** An origin. A merged one is delivered in order, and its holes are reported, so one range ends at `last`. */
 struct apus_dp_resume_writer {
 	struct apus_guid guid;
@@ -61,8 +65,7 @@ struct apus_dp_resume_writer {
 	apus_seq missing;  /* the end of a hole in a store, which retention does not explain */
 	apus_seq skipped;  /* the highest that did not enter the history */
 	apus_seq taken;    /* scratch of apus_dp_resume_visit_taken() */
-	struct apus_ranges ahead;   /* what the reader's position has beyond its first range */
-	struct apus_dp_vote *votes; /* APUS_STORES_MAX of them, or NULL */
+	struct apus_ranges ahead; /* what the reader's position has beyond its first range */
 	/* catchup.c keeps these in place of `last`: what no store need send, and what else is no new loss. */
 	struct apus_dp_few_ranges had, excused;
 	apus_seq removed;  /* the reader has begun behind this number; see horizon.c */
@@ -124,6 +127,7 @@ struct apus_dp_resume {
 	uint32_t capacity_max; /* lower only where a forgotten origin costs no sample */
 	uint32_t found;        /* the index that the last search gave */
 	struct apus_dp_resume_writer *writers;
+	struct apus_dp_votes *votes; /* for each of `writers`, if `stores` is above 1 */
 	uint32_t *index;   /* a hash table of `writers` (base/buckets.h), of twice the capacity */
 	uint64_t recent[]; /* origins.c */
 };
@@ -204,7 +208,7 @@ enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p);
 /** The number of an origin up to which a feed has left no hole. */
 apus_seq apus_dp_confirm_reached(const struct apus_dp_reader_state *feed,
 				 const struct apus_dp_resume_writer *w);
-/** Takes a feed's next change. Returns APUS_DP_STORED if enough stores have it, and APUS_DP_REFUSED without memory. */
+/** Takes a feed's next change. Returns APUS_DP_STORED if enough stores have it, and APUS_DP_REFUSED if too many feeds have voted. */
 enum apus_dp_admit_result apus_dp_confirm_screen(struct apus_dp_reader_state *feed,
 						 struct apus_dp_resume_writer *w, apus_seq seq);
 /** True if as many stores serve the reader as it needs. */
