@@ -94,9 +94,8 @@ static void on_text(void *user, const char *text, int bytes)
 	longer[e->text_bytes] = '\0';
 }
 
-static void on_doctype(void *user, const char *name, const char *system, const char *id, int subset)
+static void on_doctype(void *user, const char *, const char *, const char *, int)
 {
-	(void)name, (void)system, (void)id, (void)subset;
 	give_up(user, "a DTD is not allowed");
 }
 

@@ -159,10 +159,8 @@ void carrier_write(const struct desk_event *event)
 	flat_sent();
 }
 
-static void on_message(void *unused, const uint8_t *message, size_t bytes, aeron_header_t *header)
+static void on_message(void *, const uint8_t *message, size_t bytes, aeron_header_t *)
 {
-	(void)unused;
-	(void)header;
 	flat_deliver(message, bytes);
 }
 

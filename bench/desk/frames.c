@@ -32,19 +32,17 @@ void carrier_prepare(void)
 	desk.window = WINDOW;
 }
 
-void carrier_open(bool is_reader)
+void carrier_open(bool)
 {
 	static const char name[] = "dpdk.port=";
 
-	(void)is_reader;
 	if (!desk.settings[0] || strncmp(desk.settings[0], name, strlen(name)) != 0)
 		die("bare frames need --set dpdk.port=DEVICE");
 	pool = bare_port_open(desk.settings[0] + strlen(name), &port);
 }
 
-void carrier_match(bool is_reader)
+void carrier_match(bool)
 {
-	(void)is_reader;
 	for (struct rte_eth_link link = {0}; !link.link_status; usleep(1000))
 		if (rte_eth_link_get_nowait(port, &link) != 0)
 			die("the port does not report its link");

@@ -56,9 +56,8 @@ void carrier_open(bool is_reader)
 		(void)((const volatile uint8_t *)rings)[at];
 }
 
-void carrier_match(bool is_reader)
+void carrier_match(bool)
 {
-	(void)is_reader;
 }
 
 void carrier_close(void)

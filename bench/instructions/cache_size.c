@@ -163,9 +163,8 @@ static void get_writer_statuses(void)
 	must(apus_writer_status_changes(writer, &observer, 0));
 }
 
-static void on_stat(const struct apus_stat *stat, void *user)
+static void on_stat(const struct apus_stat *, void *)
 {
-	(void)stat, (void)user;
 }
 
 static void get_counters(void)
@@ -174,19 +173,16 @@ static void get_counters(void)
 	must(apus_visit_writer_stats(writer, on_stat, NULL));
 }
 
-static void on_data(struct apus_reader *r, void *user)
+static void on_data(struct apus_reader *, void *)
 {
-	(void)r, (void)user;
 }
 
-static void on_requested(struct apus_reader *r, const struct apus_deadline_status *s, void *user)
+static void on_requested(struct apus_reader *, const struct apus_deadline_status *, void *)
 {
-	(void)r, (void)s, (void)user;
 }
 
-static void on_offered(struct apus_writer *w, const struct apus_deadline_status *s, void *user)
+static void on_offered(struct apus_writer *, const struct apus_deadline_status *, void *)
 {
-	(void)w, (void)s, (void)user;
 }
 
 static void set_listeners(void)

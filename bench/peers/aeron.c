@@ -164,9 +164,8 @@ static void add_endpoint(struct endpoint *e)
 		await_driver();
 }
 
-static void note_leader(const struct peer_options *o)
+static void note_leader(const struct peer_options *)
 {
-	(void)o;
 	leader = getpid();
 }
 
@@ -240,11 +239,10 @@ static bool write_sample(void *endpoint, const void *sample)
 	return true;
 }
 
-static void on_fragment(void *endpoint, const uint8_t *sample, size_t bytes, aeron_header_t *header)
+static void on_fragment(void *endpoint, const uint8_t *sample, size_t bytes, aeron_header_t *)
 {
 	struct endpoint *e = endpoint;
 
-	(void)header;
 	if (bytes == e->options.bytes)
 		last_values_deliver(e->last_values, &e->options, sample);
 }

@@ -58,12 +58,11 @@ static struct rte_mempool *make_pool(void)
 }
 
 /* As Apus has it: without AF_PACKET's fan-out group, which costs time for each frame. */
-static void plug(void *device, bool is_without_fanout)
+static void plug(void *device, bool)
 {
 	char name[64];
 	const char *arguments = strchr(device, ',');
 
-	(void)is_without_fanout;
 	snprintf(name, sizeof(name), "%.*s", (int)strcspn(device, ","), (const char *)device);
 	errno = 0;
 	if (rte_eal_hotplug_add("vdev", name, arguments ? arguments + 1 : "") != 0 ||

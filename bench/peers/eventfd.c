@@ -13,9 +13,8 @@
 
 static int towards[2] = {-1, -1}; /* each side */
 
-static void prepare(const struct peer_options *o)
+static void prepare(const struct peer_options *)
 {
-	(void)o;
 	for (int i = 0; i < 2; i++)
 		if (towards[i] < 0)
 			towards[i] = eventfd(0, EFD_CLOEXEC);
@@ -30,9 +29,8 @@ static void *open_end(const struct peer_options *o)
 	return end;
 }
 
-static uint32_t matched(void *end)
+static uint32_t matched(void *)
 {
-	(void)end;
 	return 1;
 }
 

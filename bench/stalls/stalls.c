@@ -235,11 +235,8 @@ static void depart(void)
 	lose_writer(standby, 1);
 }
 
-static void on_deadline(struct apus_reader *r, const struct apus_deadline_status *status,
-			void *user)
+static void on_deadline(struct apus_reader *, const struct apus_deadline_status *status, void *)
 {
-	(void)r;
-	(void)user;
 	deadlines_missed = status->total;
 }
 

@@ -3,6 +3,7 @@
 #include "control/discovery/internal.h"
 
 #include <endian.h>
+#include <stdckdint.h>
 
 /* Arrivals count as one crowd until no participant has arrived or been validated for so long. */
 #define CROWD_QUIET_NS (2 * APUS_NS_PER_SEC)
@@ -191,8 +192,7 @@ static void begin_unseen_time(struct apus_ctl_participant *p, const struct apus_
 		return;
 	if (!is_relayed(p) && p->record.product >= APUS_WIRE_PRODUCT(0, 8, 0)) {
 		p->unseen_last_ns = INT64_MIN;
-		if (__builtin_sub_overflow(heard->received.ns, heard->stamp.ns,
-					   &p->clock_offset_ns))
+		if (ckd_sub(&p->clock_offset_ns, heard->received.ns, heard->stamp.ns))
 			p->clock_offset_ns = INT64_MAX;
 	} else if (p->same_host && heard->stamp.ns != APUS_WALL_NONE.ns) {
 		p->unseen_first_ns = heard->stamp.ns;

@@ -24,9 +24,8 @@ static void add_reader(int k, uint32_t matched)
 	taken[k] = written;
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	route_open(&pair, ROUTE_SHM, 10, NULL);
 	writer = tick_writer(&pair, TOPIC, false);
 	for (int k = 0; k < READERS; k++)
@@ -34,9 +33,8 @@ static int set_up(void **state)
 	return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	route_close(&pair);
 	return 0;
 }
@@ -97,9 +95,8 @@ static void stream(uint32_t count, int first)
 	}
 }
 
-static void test_one_stands_still(void **state)
+static void test_one_stands_still(void **)
 {
-	(void)state;
 	stream(100, 0);
 	stream(5000, 0);
 	stream(1, 1);
@@ -110,11 +107,10 @@ static void test_one_stands_still(void **state)
 	stream(100, 0);
 }
 
-static void test_filter_concerns_one_reader(void **state)
+static void test_filter_concerns_one_reader(void **)
 {
 	int64_t end = route_now() + 60 * SEC;
 
-	(void)state;
 	stream(100, 0);
 	assert_int_equal(apus_reader_set_filter(readers[0], "id = 1", NULL, 0, NULL), 1);
 	while (route_writer_stat(writer, "writer.filtered") < 100) {
@@ -145,9 +141,8 @@ static void random_step(int resting)
 		take(k, 1 + (uint32_t)rand() % 32);
 }
 
-static void test_random(void **state)
+static void test_random(void **)
 {
-	(void)state;
 	for (int round = 1; round <= 100; round++) {
 		int resting = rand() % (2 * READERS);
 
@@ -162,11 +157,10 @@ static void test_random(void **state)
 	catch_up();
 }
 
-static void test_descriptor_is_raised(void **state)
+static void test_descriptor_is_raised(void **)
 {
 	struct pollfd fd = {.fd = apus_worker_fd(pair.r, 0), .events = POLLIN};
 
-	(void)state;
 	for (int i = 0; i < 200; i++) {
 		while (poll(&fd, 1, 0) == 1)
 			apus_worker_poll(pair.r, 0);
@@ -231,11 +225,10 @@ static void take_newest(void)
 }
 
 /* Rests end around a full log. */
-static void test_best_effort_loses_the_oldest(void **state)
+static void test_best_effort_loses_the_oldest(void **)
 {
 	struct apus_guid guid = apus_writer_guid(writer);
 
-	(void)state;
 	for (uint32_t round = 0; round < 140; round++) {
 		stream(1 + (uint32_t)rand() % 70, 0);
 		stream(LOG_CELLS - 3 + round % 7, 1);
@@ -251,11 +244,10 @@ static void test_best_effort_loses_the_oldest(void **state)
 	assert_true(lost > 0);
 }
 
-static void test_best_effort_holds_nobody_up(void **state)
+static void test_best_effort_holds_nobody_up(void **)
 {
 	uint64_t express;
 
-	(void)state;
 	stream(100, 0);
 	stream(129, 1);
 	stream(100, 1);
@@ -269,9 +261,8 @@ static void test_best_effort_holds_nobody_up(void **state)
 	assert_int_equal(apus_writer_wait_acked(writer, 60 * SEC), 0);
 }
 
-static void test_broken_cursor_is_noticed(void **state)
+static void test_broken_cursor_is_noticed(void **)
 {
-	(void)state;
 	stream(100, 0);
 	pthread_mutex_lock(&pair.w->lock);
 	for (struct apus_ctl_shm_route *r = pair.w->shm->routes; r; r = r->next)
@@ -297,9 +288,8 @@ static void expect_waiting(uint32_t count)
 	}
 }
 
-static void test_waiting_is_told(void **state)
+static void test_waiting_is_told(void **)
 {
-	(void)state;
 	stream(100, 0);
 	stream(10, READERS);
 	expect_waiting(10);

@@ -27,17 +27,15 @@ struct subscriber {
 	uint32_t taken, missed;
 };
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	route_open(&pair, ROUTE_SHM, 9, NULL);
 	written = 0;
 	return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	route_close(&pair);
 	return 0;
 }
@@ -167,11 +165,10 @@ static uint32_t count_spill_rings(void)
 }
 
 /* Only the first reader runs while the log goes round twenty times. */
-static void test_frozen_selective_readers(void **state)
+static void test_frozen_selective_readers(void **)
 {
 	struct subscriber all[5];
 
-	(void)state;
 	open_writer(&tick_types[0], IDS, false);
 	all[0] = subscribe(0, IDS, true, false);
 	for (uint32_t k = 1; k < 5; k++)
@@ -194,11 +191,10 @@ static void test_frozen_selective_readers(void **state)
 }
 
 /* The history of late joiners is longer than the log, and passes a best-effort reader that rests. */
-static void test_history_displaces_nothing(void **state)
+static void test_history_displaces_nothing(void **)
 {
 	struct subscriber all[3];
 
-	(void)state;
 	open_writer(&tick_types[0], 100 * IDS, true);
 	write_ticks(50 * IDS);
 	all[0] = subscribe(0, IDS, false, false);
@@ -235,12 +231,11 @@ static void pass(const struct subscriber *s)
 	assert_int_equal(apus_counter_get(&s->reader->dp->counters.received), before + 1);
 }
 
-static void test_only_busy_logs_are_polled(void **state)
+static void test_only_busy_logs_are_polled(void **)
 {
 	struct pollfd fd = {.events = POLLIN};
 	struct subscriber all[MANY];
 
-	(void)state;
 	open_writer(&tick_types[0], 1, false);
 	for (uint32_t k = 0; k < MANY; k++)
 		all[k] = subscribe(k, 1, true, false);
@@ -268,7 +263,7 @@ static void test_only_busy_logs_are_polled(void **state)
 }
 
 /* A latched map grows to 4 MB. Its writer keeps the last version and one spare buffer. */
-static void test_pool_gives_pages_back(void **state)
+static void test_pool_gives_pages_back(void **)
 {
 	static const struct apus_type octets = {.kind = APUS_KIND_SEQUENCE,
 						.element = &apus_type_uint8,
@@ -286,7 +281,6 @@ static void test_pool_gives_pages_back(void **state)
 	struct apus_sample got;
 	struct stat st;
 
-	(void)state;
 	open_writer(&type, 1, true);
 	s = subscribe(0, IDS, true, true);
 	match(&s, 1);

@@ -210,9 +210,8 @@ static struct explore_result explore_scene(const struct scene *s)
 	return explore(&program);
 }
 
-static void test_holds(void **state)
+static void test_holds(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(scenes); i++) {
 		const struct explore_result r = explore_scene(&scenes[i]);
 
@@ -223,7 +222,7 @@ static void test_holds(void **state)
 	}
 }
 
-static void test_broken(void **state)
+static void test_broken(void **)
 {
 	static const struct {
 		int scene;
@@ -240,7 +239,6 @@ static void test_broken(void **state)
 	};
 	int unnoticed = 0;
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(variants); i++) {
 		struct explore_result r;
 

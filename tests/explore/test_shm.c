@@ -65,9 +65,8 @@ static struct apus_shm_seat seat;
 static struct apus_shm_ready ready;
 static apus_shm_word spill_cells[CAPACITY_MAX * APUS_SHM_HEAD_WORDS], pins[1], payload[SLOTS];
 
-static void release_slot(void *user, uint32_t slot)
+static void release_slot(void *, uint32_t slot)
 {
-	(void)user;
 	explore_check(run.used_slots >> slot & 1, "a slot came back twice");
 	run.used_slots &= ~(1u << slot);
 }
@@ -271,9 +270,8 @@ static struct explore_result explore_scene(const struct scene *s)
 	return explore(&program);
 }
 
-static void test_holds(void **state)
+static void test_holds(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(scenes); i++) {
 		const struct explore_result r = explore_scene(&scenes[i]);
 
@@ -285,7 +283,7 @@ static void test_holds(void **state)
 	}
 }
 
-static void test_broken(void **state)
+static void test_broken(void **)
 {
 	static const struct {
 		int scene;
@@ -315,7 +313,6 @@ static void test_broken(void **state)
 	};
 	int unnoticed = 0;
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(variants); i++) {
 		struct explore_result r;
 

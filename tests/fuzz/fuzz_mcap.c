@@ -15,9 +15,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* Keeps the compiler from dropping the reads. */
 static volatile size_t sink;
 
-static void note_problem(void *user, const char *problem)
+static void note_problem(void *, const char *problem)
 {
-	(void)user;
 	sink += strlen(problem);
 }
 

@@ -25,52 +25,45 @@ const struct apus_dp_addr *apus_ctl_discovery_server(const struct apus_ctl_disco
 	return &server_addr;
 }
 
-const struct apus_ctl_locator_policy *apus_ctl_graph_policy(const struct apus_ctl_graph *graph)
+const struct apus_ctl_locator_policy *apus_ctl_graph_policy(const struct apus_ctl_graph *)
 {
 	static struct apus_ctl_locator_policy policy = {.own_count = 1, .wildcard = true};
 
-	(void)graph;
 	policy.own[0] = server_addr;
 	return &policy;
 }
 
-struct apus_ctl_participant *apus_ctl_graph_participant(const struct apus_ctl_graph *graph,
-							const struct apus_prefix *prefix)
+struct apus_ctl_participant *apus_ctl_graph_participant(const struct apus_ctl_graph *,
+							const struct apus_prefix *)
 {
-	(void)graph, (void)prefix;
 	return NULL;
 }
 
-struct apus_ctl_participant *
-apus_ctl_graph_next_participant(const struct apus_ctl_graph *graph,
-				const struct apus_ctl_participant *participant)
+struct apus_ctl_participant *apus_ctl_graph_next_participant(const struct apus_ctl_graph *,
+							     const struct apus_ctl_participant *)
 {
-	(void)graph, (void)participant;
 	return NULL;
 }
 
-int apus_dp_backlog_tx(struct apus_dp_queue *q, const struct apus_dp_tx *tx, int n)
+int apus_dp_backlog_tx(struct apus_dp_queue *, const struct apus_dp_tx *, int n)
 {
-	(void)q, (void)tx;
 	return n;
 }
 
 /* An answer may go only to the configured address. */
-struct apus_wire_builder *apus_dp_out_at(struct apus_dp_out *out, const struct apus_dp_addr *to,
-					 const struct apus_prefix *dest, uint32_t bytes)
+struct apus_wire_builder *apus_dp_out_at(struct apus_dp_out *, const struct apus_dp_addr *to,
+					 const struct apus_prefix *, uint32_t bytes)
 {
 	static struct apus_wire_builder builder;
 	static uint8_t answer[128];
 
-	(void)out, (void)dest;
 	require(to == &server_addr && APUS_WIRE_HEADER_BYTES + bytes <= sizeof(answer));
 	apus_wire_begin(&builder, answer, sizeof(answer), &(struct apus_prefix){{1}});
 	return &builder;
 }
 
-static void count_announcement(void *user, const struct apus_dp_addr *to)
+static void count_announcement(void *, const struct apus_dp_addr *to)
 {
-	(void)user;
 	require(to->family && ++announcement_count < BURST_MAX + APUS_CTL_ADDRESSES_MAX);
 }
 

@@ -35,9 +35,8 @@ static bool input_ended(int timeout_ms)
 	return poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, timeout_ms) > 0;
 }
 
-static void print_counter(const struct apus_stat *stat, void *user)
+static void print_counter(const struct apus_stat *stat, void *)
 {
-	(void)user;
 	printf(",\"%s\":%llu", stat->name, (unsigned long long)stat->value);
 }
 

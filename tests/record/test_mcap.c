@@ -79,9 +79,8 @@ static int make_file(enum mcap_compression compression, uint32_t count,
 	return fd;
 }
 
-static void count_problem(void *user, const char *problem)
+static void count_problem(void *user, const char *)
 {
-	(void)problem;
 	((struct result *)user)->problems++;
 }
 
@@ -121,13 +120,12 @@ static struct result read_all(int fd)
 	return read_range(fd, 0, UINT64_MAX);
 }
 
-static void definitions_come_back(void **state)
+static void definitions_come_back(void **)
 {
 	int fd = make_file(MCAP_ZSTD, MESSAGES, in_order);
 	const struct mcap_channel *even;
 	struct mcap_reader *r;
 
-	(void)state;
 	assert_int_equal(mcap_reader_open(fd, &(struct mcap_reader_options){0}, &r), 0);
 	assert_string_equal(mcap_reader_contents(r)->profile, "profile");
 	assert_int_equal(mcap_reader_contents(r)->chunk_count, MESSAGES / PER_CHUNK);
@@ -144,9 +142,8 @@ static void definitions_come_back(void **state)
 	close(fd);
 }
 
-static void messages_come_in_time_order(void **state)
+static void messages_come_in_time_order(void **)
 {
-	(void)state;
 	for (int compression = 0; compression < MCAP_COMPRESSIONS; compression++) {
 		int ordered = make_file(compression, MESSAGES, in_order);
 		int mixed = make_file(compression, MESSAGES, shuffled);
@@ -163,20 +160,18 @@ static void messages_come_in_time_order(void **state)
 }
 
 /* 4,000 chunks make the writer move its index to a temporary file. */
-static void a_long_index_is_whole(void **state)
+static void a_long_index_is_whole(void **)
 {
 	int fd = make_file(MCAP_UNCOMPRESSED, 4000 * PER_CHUNK, in_order);
 	struct result result = read_all(fd);
 
-	(void)state;
 	assert_true(result.indexed);
 	assert_int_equal(result.messages, 4000 * PER_CHUNK);
 	close(fd);
 }
 
-static void a_cut_file_gives_its_beginning(void **state)
+static void a_cut_file_gives_its_beginning(void **)
 {
-	(void)state;
 	for (int compression = 0; compression < MCAP_COMPRESSIONS; compression++) {
 		int fd = make_file(compression, MESSAGES, in_order);
 		unsigned before = MESSAGES;
@@ -225,13 +220,12 @@ static void damage_each_byte(int fd, off_t first, unsigned problems_when_whole)
 	}
 }
 
-static void a_damaged_byte_costs_one_chunk(void **state)
+static void a_damaged_byte_costs_one_chunk(void **)
 {
 	int fd = make_file(MCAP_LZ4, MESSAGES, in_order);
 	int empty = make_file(MCAP_LZ4, 0, in_order);
 	uint64_t summary;
 
-	(void)state;
 	damage_each_byte(fd, MCAP_MAGIC_BYTES, 0);
 	/* Without the summary, the definitions in front of the first chunk have no second copy. */
 	assert_int_equal(pread(fd, &summary, 8, lseek(fd, -28, SEEK_END)), 8);
@@ -242,11 +236,10 @@ static void a_damaged_byte_costs_one_chunk(void **state)
 	close(empty);
 }
 
-static void a_size_limit_leaves_a_readable_file(void **state)
+static void a_size_limit_leaves_a_readable_file(void **)
 {
 	struct rlimit before;
 
-	(void)state;
 	getrlimit(RLIMIT_FSIZE, &before);
 	signal(SIGXFSZ, SIG_IGN);
 	for (rlim_t bytes = 1000; bytes < 3000; bytes += 41) {
@@ -276,11 +269,10 @@ static void assert_mended(int fd)
 	close(fd);
 }
 
-static void a_cut_file_gets_its_index(void **state)
+static void a_cut_file_gets_its_index(void **)
 {
 	const off_t header_bytes = MCAP_MAGIC_BYTES + MCAP_PREFIX_BYTES + 8 + 14;
 
-	(void)state;
 	for (int compression = 0; compression < MCAP_COMPRESSIONS; compression++) {
 		int fd = make_file(compression, MESSAGES, in_order);
 		const off_t bytes = lseek(fd, 0, SEEK_END);
@@ -295,11 +287,10 @@ static void a_cut_file_gets_its_index(void **state)
 }
 
 /* A power cut can lose a block in front of others that were written. */
-static void a_hole_costs_no_later_chunk(void **state)
+static void a_hole_costs_no_later_chunk(void **)
 {
 	static const uint8_t zeros[200];
 
-	(void)state;
 	for (off_t at = 300; at < 2500; at += 37) {
 		const int fd = make_file(MCAP_UNCOMPRESSED, MESSAGES, in_order);
 

@@ -58,21 +58,19 @@ static void add(dds_entity_t writer, void *sample)
 	echo(writer, &(response){r->client, r->seq, r->a + r->b});
 }
 
-static void print_sum(dds_entity_t writer, void *sample)
+static void print_sum(dds_entity_t, void *sample)
 {
 	const response *r = sample;
 
-	(void)writer;
 	if (r->client == 77 && r->seq == 1)
 		printf("sum %lld\n", (long long)r->sum);
 }
 
-static void print_nodes(dds_entity_t writer, void *sample)
+static void print_nodes(dds_entity_t, void *sample)
 {
 	const graph_info *info = sample;
 	const Node *node = info->nodes._buffer;
 
-	(void)writer;
 	for (uint32_t i = 0; i < info->nodes._length; i++)
 		printf("node %s %s %u %u\n", node[i].space, node[i].name, node[i].readers._length,
 		       node[i].writers._length);
@@ -88,15 +86,13 @@ static void print_data(const dds_qos_t *qos)
 	dds_free(text);
 }
 
-static void print_endpoint(dds_entity_t writer, void *sample)
+static void print_endpoint(dds_entity_t, void *sample)
 {
-	(void)writer;
 	print_data(((dds_builtintopic_endpoint_t *)sample)->qos);
 }
 
-static void print_participant(dds_entity_t writer, void *sample)
+static void print_participant(dds_entity_t, void *sample)
 {
-	(void)writer;
 	print_data(((dds_builtintopic_participant_t *)sample)->qos);
 }
 
@@ -130,7 +126,7 @@ static void add_service(bool is_client)
 	echo(requests, &(request){77, 1, 20, 22});
 }
 
-int main(int argc, char **argv)
+int main(int argc, char **)
 {
 	const dds_topic_descriptor_t *string = &std_msgs_msg_dds__String__desc;
 	const dds_topic_descriptor_t *graph =
@@ -138,7 +134,6 @@ int main(int argc, char **argv)
 	Node self = {.space = "/", .name = "cyclone"};
 	graph_info info = {.nodes = {1, 1, &self, false}};
 
-	(void)argv;
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	participant = dds_create_participant(DDS_DOMAIN_DEFAULT, NULL, NULL);
 	dds_get_guid(participant, (dds_guid_t *)&info.id);

@@ -189,9 +189,8 @@ static bool compile_to(int out, const struct catalog *c, const char *path, const
 	       write(out, t->type_mapping, t->type_mapping_bytes) >= 0;
 }
 #else
-static bool compile_to(int out, const struct catalog *c, const char *path, const char *name)
+static bool compile_to(int, const struct catalog *, const char *, const char *)
 {
-	(void)out, (void)c, (void)path, (void)name;
 	complain("this build has no IDL front end (libcycloneddsidl)");
 	return false;
 }
@@ -277,9 +276,8 @@ static const struct apus_type *compile_text(struct catalog *c, const char *idl, 
 	return type;
 }
 #else
-static const struct apus_type *compile_text(struct catalog *c, const char *idl, const char *name)
+static const struct apus_type *compile_text(struct catalog *, const char *, const char *)
 {
-	(void)c, (void)idl, (void)name;
 	return NULL;
 }
 #endif

@@ -519,13 +519,12 @@ static void on_sample(void *user, const struct apus_raw_sample *sample)
 	tap_unlock(t);
 }
 
-static bool has_room(void *user, uint32_t payload_bytes)
+static bool has_room(void *user, uint32_t)
 {
 	struct subscription *sub = user;
 	struct tap *t = sub->tap;
 	bool room;
 
-	(void)payload_bytes;
 	if (!t->handler->has_room)
 		return true;
 	tap_lock(t);

@@ -78,11 +78,10 @@ bool copies_note(struct copies_share *s, int64_t seq, int64_t source_ns, bool is
 	return result;
 }
 
-static void clear_writer(const void *node, VISIT visit, int depth)
+static void clear_writer(const void *node, VISIT, int)
 {
 	struct copies_writer *w = *(struct copies_writer *const *)node;
 
-	(void)visit, (void)depth;
 	w->highest_seq = 0;
 	for (struct copies_share *s = w->shares; s; s = s->next)
 		apus_ranges_fini(&s->had);

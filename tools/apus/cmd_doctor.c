@@ -23,9 +23,8 @@ struct values {
 	const char *area; /* of the last finding */
 };
 
-static void print_json(const struct apus_finding *finding, void *user)
+static void print_json(const struct apus_finding *finding, void *)
 {
-	(void)user;
 	emit_begin(stdout);
 	emit_text("event", "finding");
 	emit_bool("ok", !finding->fix);

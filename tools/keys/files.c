@@ -172,9 +172,8 @@ static struct walk {
 	bool ok;
 } walk;
 
-static int visit_entry(const char *path, const struct stat *info, int kind, struct FTW *place)
+static int visit_entry(const char *path, const struct stat *, int kind, struct FTW *)
 {
-	(void)info, (void)place;
 	if (kind == FTW_DNR || kind == FTW_NS) {
 		complain_failed("%s cannot be read, and stays as it is", path);
 		walk.ok = false;

@@ -199,9 +199,8 @@ static int topic_width(const struct subject *all)
 	return width < 48 ? (int)width : 48;
 }
 
-static void print_drops(const struct apus_finding *finding, void *user)
+static void print_drops(const struct apus_finding *finding, void *)
 {
-	(void)user;
 	printf("  %s%s%s\n", finding->text, finding->fix ? "; " : "",
 	       finding->fix ? finding->fix : "");
 }

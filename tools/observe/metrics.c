@@ -211,10 +211,8 @@ static enum MHD_Result scrape(struct MHD_Connection *connection, const struct su
 
 /* NOLINTBEGIN(readability-non-const-parameter): libmicrohttpd fixes the signature. */
 static enum MHD_Result on_request(void *scope, struct MHD_Connection *connection, const char *url,
-				  const char *method, const char *version, const char *upload,
-				  size_t *upload_bytes, void **state)
+				  const char *method, const char *, const char *, size_t *, void **)
 {
-	(void)version, (void)upload, (void)upload_bytes, (void)state;
 	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
 		return respond(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "use GET\n");
 	if (strcmp(url, "/metrics") != 0 && strcmp(url, "/") != 0)

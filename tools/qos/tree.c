@@ -59,10 +59,8 @@ char *tree_format(const char *format, ...)
 /* ---- reading ---- */
 
 /* Expat would leave such an entity out in silence. */
-static int refuse_entity(XML_Parser parser, const char *context, const char *base,
-			 const char *system, const char *id)
+static int refuse_entity(XML_Parser, const char *, const char *, const char *, const char *)
 {
-	(void)parser, (void)context, (void)base, (void)system, (void)id;
 	return XML_STATUS_ERROR;
 }
 

@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdckdint.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -99,7 +100,7 @@ int incident_trigger(struct incident *i, struct series *s, int64_t now_ns, const
 
 	if (rc != 0)
 		return rc;
-	if (__builtin_add_overflow(now_ns, s->options->after_ns, &i->until_ns))
+	if (ckd_add(&i->until_ns, now_ns, s->options->after_ns))
 		i->until_ns = INT64_MAX;
 	if (!is_new)
 		return 0;

@@ -118,11 +118,10 @@ static void take_lines(uint32_t dpdk_level, bool is_cause, const char *text, siz
 }
 
 /* DPDK flushes each message on the thread that logs it, and that thread knows the level. */
-static ssize_t write_stream(void *cookie, const char *text, size_t bytes)
+static ssize_t write_stream(void *, const char *text, size_t bytes)
 {
 	const uint32_t level = (uint32_t)rte_log_cur_msg_loglevel();
 
-	(void)cookie;
 	take_lines(level, level <= RTE_LOG_ERR, text, bytes);
 	return (ssize_t)bytes;
 }

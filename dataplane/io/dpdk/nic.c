@@ -92,11 +92,10 @@ static const enum rte_eth_event_type driver_events[] = {
 	RTE_ETH_EVENT_INTR_RESET, RTE_ETH_EVENT_ERR_RECOVERING, RTE_ETH_EVENT_RECOVERY_SUCCESS,
 	RTE_ETH_EVENT_RECOVERY_FAILED};
 
-static int on_event(uint16_t id, enum rte_eth_event_type event, void *argument, void *unused)
+static int on_event(uint16_t, enum rte_eth_event_type event, void *argument, void *)
 {
 	struct apus_dp_port *port = argument;
 
-	(void)id, (void)unused;
 	/* Seq_cst, both: they pair with the exchanges in follow_device() and follow_recovery(). */
 	if (event == RTE_ETH_EVENT_INTR_RESET)
 		atomic_store(&port->nic.was_reset, true);

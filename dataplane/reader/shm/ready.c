@@ -33,11 +33,10 @@
 
 /* ---- arming --------------------------------------------------------------------------------- */
 
-static void trust_arming(struct apus_dp_timer *timer, struct apus_mono now)
+static void trust_arming(struct apus_dp_timer *timer, struct apus_mono)
 {
 	struct apus_dp_worker *worker = APUS_CONTAINER_OF(timer, struct apus_dp_worker, shm_timer);
 
-	(void)now;
 	for (struct apus_dp_shm_in *end = worker->shm_polled; end; end = end->next_polled)
 		end->is_unsure = false;
 }

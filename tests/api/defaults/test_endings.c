@@ -106,7 +106,7 @@ static void run_job(const struct job *job)
 	_exit(apus_participant_destroy(p) != 0 || times_logged(reader_name) != 1);
 }
 
-static void an_ending_waits_while_its_reader_is_at_work(void **state)
+static void an_ending_waits_while_its_reader_is_at_work(void **)
 {
 	static const struct job jobs[] = {
 		{NULL, NULL, BY_PARTICIPANT, 100},
@@ -128,7 +128,6 @@ static void an_ending_waits_while_its_reader_is_at_work(void **state)
 	struct order order;
 	int failures = 0;
 
-	(void)state;
 	for (int i = 0; i < JOBS; i++)
 		if ((children[i] = spawn()) == 0)
 			run_job(&jobs[i]);
@@ -239,14 +238,13 @@ static void a_participant_reports_samples_that_reached_no_store(void **state)
 }
 
 /* A full reader that drives its worker waits for room for several samples, but not for long. */
-static void a_single_take_shows_as_progress(void **state)
+static void a_single_take_shows_as_progress(void **)
 {
 	enum { LENGTH = 128 };
 	struct route_pair p;
 	struct apus_reader *r;
 	struct apus_writer *w;
 
-	(void)state;
 	route_open(&p, ROUTE_SHM, DOMAIN, (const char *[]){"writer.linger", "0ns", NULL});
 	r = make_reader(&p, "Slow", &order_type, keep_all(LENGTH));
 	w = make_writer(p.w, "Slow", &order_type, keep_all(0));
@@ -294,17 +292,15 @@ static bool is_prolonged(const char *linger, const char *never_block)
 	return is_waiting;
 }
 
-static void a_set_linger_and_a_reader_that_never_blocks_keep_the_bound(void **state)
+static void a_set_linger_and_a_reader_that_never_blocks_keep_the_bound(void **)
 {
-	(void)state;
 	assert_true(is_prolonged(NULL, "off"));
 	assert_false(is_prolonged("500ms", "off"));
 	assert_false(is_prolonged(NULL, "on"));
 }
 
-static void a_reader_that_has_not_moved_yet_is_awaited_too(void **state)
+static void a_reader_that_has_not_moved_yet_is_awaited_too(void **)
 {
-	(void)state;
 	for (int shares = 0; shares < 2; shares++) {
 		struct apus_participant *sender = join("shm", shares ? "auto" : "off");
 		struct apus_participant *receiver = join(NULL, NULL);
@@ -320,7 +316,7 @@ static void a_reader_that_has_not_moved_yet_is_awaited_too(void **state)
 	}
 }
 
-static void a_reader_that_still_answers_may_pause_longer(void **state)
+static void a_reader_that_still_answers_may_pause_longer(void **)
 {
 	/* When the reader has last answered, and when the wait ends: in ms after its last progress. */
 	static const int64_t rows[][2] = {{0, 500}, {1000, 1500}, {9000, 3000}};
@@ -330,7 +326,6 @@ static void a_reader_that_still_answers_may_pause_longer(void **state)
 	const struct apus_dp_ending e = {APUS_DP_DELETION, .last = BACKLOG, .limit = {INT64_MAX}};
 	const struct apus_mono now = apus_mono_now();
 
-	(void)state;
 	apus_dp_writer_turn(w);
 	APUS_DP_EACH_MATCH (s, w->dp) {
 		const struct apus_dp_writer_state real = *s;
@@ -352,12 +347,11 @@ static void a_reader_that_still_answers_may_pause_longer(void **state)
 	assert_int_equal(apus_participant_destroy(receiver), 0);
 }
 
-static void readers_that_cannot_block_are_no_error(void **state)
+static void readers_that_cannot_block_are_no_error(void **)
 {
 	struct apus_participant *sender = join("writer.linger", "0ns");
 	struct apus_participant *receiver = join("reader.never_block", "on");
 
-	(void)state;
 	short_reader(receiver, 112);
 	short_reader(sender, 113);
 	write_backlog(sender, 112);
@@ -415,10 +409,8 @@ static uint32_t matched_by_status(struct apus_writer *w)
 
 static atomic_uint told_count;
 
-static void on_matched(struct apus_writer *w, const struct apus_matched_status *status, void *user)
+static void on_matched(struct apus_writer *, const struct apus_matched_status *status, void *)
 {
-	(void)w;
-	(void)user;
 	told_count = status->current;
 }
 
@@ -509,12 +501,11 @@ static void run_to_next_stop(const pid_t *writers)
 }
 
 /* The reader is stopped when the writers first look, and again from before their writes until they are dead. */
-static void a_crash_loses_no_sample_of_a_match_that_was_seen(void **state)
+static void a_crash_loses_no_sample_of_a_match_that_was_seen(void **)
 {
 	const pid_t reader = spawn();
 	pid_t writers[CRASHES];
 
-	(void)state;
 	if (reader == 0)
 		read_after_crashes();
 	for (uint32_t i = 0; i < CRASHES; i++) {
@@ -537,13 +528,12 @@ static void a_crash_loses_no_sample_of_a_match_that_was_seen(void **state)
 	assert_int_equal(exit_code(reader), 0);
 }
 
-static void a_single_look_sees_an_old_idle_match(void **state)
+static void a_single_look_sees_an_old_idle_match(void **)
 {
 	struct apus_participant *sender = join(NULL, NULL), *receiver = join(NULL, NULL);
 	struct apus_writer *writers[BY_CHANGES + 1];
 	bool has_stalled = false;
 
-	(void)state;
 	for (enum way way = 0; way <= BY_CHANGES; way++) {
 		writers[way] = writer_on(sender, 160 + way);
 		reader_on(receiver, 160 + way);
@@ -563,14 +553,13 @@ static void a_single_look_sees_an_old_idle_match(void **state)
 }
 
 /* The child's lease never ends. Its reader has not been deleted, so what it lacks is reported. */
-static void exit_says_goodbye(void **state)
+static void exit_says_goodbye(void **)
 {
 	const pid_t child = spawn();
 	struct apus_participant *p;
 	struct apus_writer *w, *cue;
 	struct apus_reader *r;
 
-	(void)state;
 	if (child == 0) {
 		p = join("lease", "inf");
 		writer_on(p, 150);

@@ -107,26 +107,23 @@ static void refuse_a_mapping(bool is_reliable)
 	apus_participant_destroy(b);
 }
 
-static void a_reliable_reader_waits_for_its_mapping(void **state)
+static void a_reliable_reader_waits_for_its_mapping(void **)
 {
-	(void)state;
 	refuse_a_mapping(true);
 }
 
-static void a_best_effort_reader_loses_only_the_unmapped_sample(void **state)
+static void a_best_effort_reader_loses_only_the_unmapped_sample(void **)
 {
-	(void)state;
 	refuse_a_mapping(false);
 }
 
 /* Each step of a start gets its turn to find no descriptor. */
-static void a_start_names_the_limit_on_descriptors(void **state)
+static void a_start_names_the_limit_on_descriptors(void **)
 {
 	const int lowest = dup(STDERR_FILENO);
 	struct apus_participant *p = NULL;
 	struct rlimit usual;
 
-	(void)state;
 	close(lowest);
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
 	for (int most = lowest; !p; most++) {
@@ -147,14 +144,13 @@ static void a_start_names_the_limit_on_descriptors(void **state)
 }
 
 /* A memfd beyond this limit would raise SIGXFSZ. */
-static void a_limit_on_files_leaves_the_network(void **state)
+static void a_limit_on_files_leaves_the_network(void **)
 {
 	struct apus_participant *a, *b;
 	struct apus_writer *w;
 	struct apus_reader *r;
 	struct rlimit usual;
 
-	(void)state;
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){4096, usual.rlim_max}), 0);
 	a = join("memory.growth", "off");

@@ -37,16 +37,14 @@ static int open_pair(void **state)
 	return begin_logging(state);
 }
 
-static int close_pair(void **state)
+static int close_pair(void **)
 {
-	(void)state;
 	apus_participant_destroy(sender);
 	return apus_participant_destroy(receiver);
 }
 
-static void a_match_is_idle_until_the_first_write(void **state)
+static void a_match_is_idle_until_the_first_write(void **)
 {
-	(void)state;
 	match(10);
 	assert_int_equal(participant_stat(sender, "shm.matches"), 0);
 	for (uint32_t i = 0; i < 2; i++) {
@@ -64,11 +62,10 @@ static void a_match_is_idle_until_the_first_write(void **state)
 	assert_int_equal(times_logged(""), 0);
 }
 
-static void a_reader_in_use_gets_its_ring_beforehand(void **state)
+static void a_reader_in_use_gets_its_ring_beforehand(void **)
 {
 	struct apus_liveliness_status liveliness;
 
-	(void)state;
 	match(1);
 	assert_true(apus_reader_liveliness_status(readers[0], NULL, &liveliness) >= 0);
 	assert_int_equal(liveliness.alive, 1);
@@ -91,11 +88,10 @@ static void a_reader_that_only_polls_gets_its_ring_beforehand(void **)
 }
 
 /* The writer is in use, so its next match is not idle. */
-static void the_matched_status_waits_for_the_route(void **state)
+static void the_matched_status_waits_for_the_route(void **)
 {
 	struct apus_matched_status status;
 
-	(void)state;
 	for (uint32_t i = 0; i < 20; i++) {
 		const int64_t end = route_now() + PATIENCE_NS;
 
@@ -111,14 +107,13 @@ static void the_matched_status_waits_for_the_route(void **state)
 }
 
 /* The reader's process is stopped meanwhile, as one that has yet to wake. */
-static void a_best_effort_reader_gets_a_whole_snapshot(void **state)
+static void a_best_effort_reader_gets_a_whole_snapshot(void **)
 {
 	enum { INSTANCES = 5000 };
 	const pid_t child = fork();
 	struct order order;
 	int status;
 
-	(void)state;
 	if (child == 0) {
 		readers[0] = reader_on(join(NULL, NULL), 1);
 		expect_sample(readers[0], 7);
@@ -156,13 +151,12 @@ static int count_descriptors(void)
 }
 
 /* The readers are in use, so all offers are due at once. */
-static void descriptors_follow_peers(void **state)
+static void descriptors_follow_peers(void **)
 {
 	const int before = count_descriptors();
 	struct apus_liveliness_status liveliness;
 	struct rlimit usual;
 
-	(void)state;
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){256, usual.rlim_max}), 0);
 	match(MANY);
@@ -223,9 +217,8 @@ static void leave_in_time(int idx)
 	pthread_mutex_unlock(&sender->lock);
 }
 
-static void a_peer_without_an_answer_is_reported_only_if_it_stays(void **state)
+static void a_peer_without_an_answer_is_reported_only_if_it_stays(void **)
 {
-	(void)state;
 	match(3);
 	get_no_answer(0);
 	leave_in_time(0);
@@ -248,12 +241,11 @@ static int read_two_topics(void)
 	return apus_participant_destroy(receiver);
 }
 
-static void a_reader_that_is_stopped_at_the_first_write_gets_its_ring(void **state)
+static void a_reader_that_is_stopped_at_the_first_write_gets_its_ring(void **)
 {
 	pid_t child = fork();
 	int status;
 
-	(void)state;
 	if (child == 0)
 		_exit(read_two_topics());
 	sender = join(NULL, NULL);

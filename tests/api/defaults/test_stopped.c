@@ -60,13 +60,12 @@ static void read_all_topics(struct apus_participant *p)
 		expect_unasked(readers[i], i);
 }
 
-static void a_stopped_reader_gets_no_descriptors_and_loses_nothing(void **state)
+static void a_stopped_reader_gets_no_descriptors_and_loses_nothing(void **)
 {
 	const pid_t child = spawn(read_all_topics);
 	struct apus_participant *p = join(NULL, NULL);
 	int pair[2];
 
-	(void)state;
 	for (uint32_t i = 0; i < TOPICS; i++)
 		writers[i] = writer_on(p, i);
 	for (uint32_t i = 0; i < TOPICS; i++)
@@ -133,12 +132,11 @@ static void write_and_leave(struct apus_participant *p)
 	exit(0);
 }
 
-static void a_first_sample_survives_deletion_and_exit(void **state)
+static void a_first_sample_survives_deletion_and_exit(void **)
 {
 	const pid_t child = spawn(write_and_leave);
 	struct apus_participant *p = join(NULL, NULL);
 
-	(void)state;
 	readers[1] = reader_on(p, 1);
 	readers[3] = reader_on(p, 3);
 	expect_success(child);
@@ -153,12 +151,11 @@ static void read_and_exec(struct apus_participant *p)
 	execlp("sleep", "sleep", "60", NULL);
 }
 
-static void exec_ends_a_participant(void **state)
+static void exec_ends_a_participant(void **)
 {
 	const pid_t child = spawn(read_and_exec);
 	struct apus_participant *p = join(NULL, NULL);
 
-	(void)state;
 	writers[0] = writer_on(p, 0);
 	AWAIT(apus_writer_matched(writers[0]) == 1);
 	put(writers[0], 7);

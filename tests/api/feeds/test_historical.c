@@ -154,7 +154,7 @@ static void on_complete(struct apus_reader *r, void *calls)
 	++*(int *)calls;
 }
 
-static void waitsets_and_listeners_are_told(void **state)
+static void waitsets_and_listeners_are_told(void **)
 {
 	struct apus_historical_status status;
 	struct apus_observer seen = {0};
@@ -163,7 +163,6 @@ static void waitsets_and_listeners_are_told(void **state)
 	struct apus_reader *r;
 	int calls = 0;
 
-	(void)state;
 	begin(ROUTE_UDP);
 	make_writer(APUS_TRANSIENT_LOCAL, 1, KEYS);
 	r = make_reader((struct apus_reader_options){0});

@@ -151,12 +151,11 @@ static const struct {
 #include "null_cases.inc"
 };
 
-static void test_null_arguments(void **state)
+static void test_null_arguments(void **)
 {
 	const size_t count = sizeof(cases) / sizeof(cases[0]);
 	int failures = 0;
 
-	(void)state;
 	assert_true(count > 150);
 	for (size_t i = 0; i < count; i++) {
 		const pid_t child = fork();

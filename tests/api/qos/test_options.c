@@ -218,9 +218,8 @@ static void options_that_exclude_each_other_are_refused(void **)
 	route_close(&pair);
 }
 
-static void ignore(void *user, const struct apus_raw_sample *sample)
+static void ignore(void *, const struct apus_raw_sample *)
 {
-	(void)user, (void)sample;
 }
 
 static void a_raw_reader_names_the_option_that_it_refuses(void **)

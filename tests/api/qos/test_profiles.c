@@ -168,9 +168,8 @@ static void rules_come_before_the_checks_of_options(void **)
 	apus_replier_destroy(replier);
 }
 
-static void ignore(void *user, const struct apus_raw_sample *sample)
+static void ignore(void *, const struct apus_raw_sample *)
 {
-	(void)user, (void)sample;
 }
 
 static void own_endpoints_keep_their_qos(void **)

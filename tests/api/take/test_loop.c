@@ -32,9 +32,8 @@ static int take_ticks(uint32_t max)
 }
 
 /* The reader has seen each instance, so further samples are routine. */
-static int begin(void **state)
+static int begin(void **)
 {
-	(void)state;
 	route_open(&p, ROUTE_SHM, 9, NULL);
 	w = tick_writer(&p, "Loop", true);
 	r = tick_reader(&p, "Loop", true, 0);
@@ -45,9 +44,8 @@ static int begin(void **state)
 	return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	apus_reader_destroy(r);
 	route_close(&p);
 	return 0;
@@ -84,13 +82,12 @@ static uint64_t attention(void)
 	return apus_shm_load(&r->dp->logs.next->log.at.seat->attention, relaxed);
 }
 
-static void an_empty_take_reads_no_clock(void **state)
+static void an_empty_take_reads_no_clock(void **)
 {
 	struct apus_sample loan;
 	struct apus_mono told;
 	struct tick tick;
 
-	(void)state;
 	assert_int_equal(apus_take(r, &loan, 1, NULL), 0);
 	told = r->worker->clock.told;
 	usleep(1);
@@ -101,24 +98,22 @@ static void an_empty_take_reads_no_clock(void **state)
 	assert_int_equal(r->worker->clock.told.ns, told.ns);
 }
 
-static void a_take_returns_all_that_was_there(void **state)
+static void a_take_returns_all_that_was_there(void **)
 {
 	static const uint32_t bursts[] = {1, 2, 9, 64, 65, 200};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(bursts); i++) {
 		write_ticks(bursts[i]);
 		assert_int_equal(take_ticks(256), bursts[i]);
 	}
 }
 
-static void repeated_keys_are_grouped_without_the_history(void **state)
+static void repeated_keys_are_grouped_without_the_history(void **)
 {
 	const uint64_t stamp = *r->dp->inbox.history.stamp;
 	struct apus_sample_info infos[2 * KEYS];
 	struct tick ticks[2 * KEYS];
 
-	(void)state;
 	write_ticks(2 * KEYS);
 	assert_int_equal(apus_take_many(r, ticks, infos, 2 * KEYS), 2 * KEYS);
 	for (uint32_t i = 0; i < 2 * KEYS; i++) {
@@ -128,9 +123,8 @@ static void repeated_keys_are_grouped_without_the_history(void **state)
 	assert_int_equal(*r->dp->inbox.history.stamp, stamp);
 }
 
-static void a_poll_leaves_the_log_until_the_takes_stop(void **state)
+static void a_poll_leaves_the_log_until_the_takes_stop(void **)
 {
-	(void)state;
 	try_in_vain();
 	write_ticks(3);
 	assert_true(poll_after(r->worker, 1) > 0);
@@ -141,13 +135,12 @@ static void a_poll_leaves_the_log_until_the_takes_stop(void **state)
 }
 
 /* A loop over many readers polls several times between two takes of one. */
-static void the_backlog_of_a_queue_stays_in_the_log_through_several_polls(void **state)
+static void the_backlog_of_a_queue_stays_in_the_log_through_several_polls(void **)
 {
 	struct apus_writer *writer = tick_writer(&p, "Queue", false);
 	struct apus_reader *reader = tick_reader(&p, "Queue", false, 0);
 	struct tick tick = {0};
 
-	(void)state;
 	route_match(&p, writer, 1, reader, 1);
 	for (int i = 0; i < 3; i++) {
 		assert_int_equal(apus_write(writer, &tick), 0);
@@ -164,9 +157,8 @@ static void the_backlog_of_a_queue_stays_in_the_log_through_several_polls(void *
 	assert_int_equal(reader->dp->inbox.history.sample_count, 1);
 }
 
-static void a_poll_after_a_pause_or_behind_a_backlog_receives(void **state)
+static void a_poll_after_a_pause_or_behind_a_backlog_receives(void **)
 {
-	(void)state;
 	try_in_vain();
 	write_ticks(3);
 	poll_after(r->worker, MSEC);
@@ -178,12 +170,11 @@ static void a_poll_after_a_pause_or_behind_a_backlog_receives(void **state)
 	assert_int_equal(stored(), APUS_WIRE_RUN_MAX);
 }
 
-static void one_poll_suffices_for_a_status_and_a_condition(void **state)
+static void one_poll_suffices_for_a_status_and_a_condition(void **)
 {
 	struct apus_available_status status;
 	struct apus_condition *condition;
 
-	(void)state;
 	assert_int_equal(apus_reader_read_condition(r, NULL, &condition), 0);
 	for (int way = 0; way < 3; way++) {
 		try_in_vain();
@@ -202,13 +193,12 @@ static void one_poll_suffices_for_a_status_and_a_condition(void **state)
 	apus_condition_destroy(condition);
 }
 
-static void a_waitset_and_a_descriptor_see_each_sample(void **state)
+static void a_waitset_and_a_descriptor_see_each_sample(void **)
 {
 	struct apus_condition *condition;
 	struct apus_waitset *waitset;
 	struct pollfd event = {.events = POLLIN};
 
-	(void)state;
 	assert_int_equal(apus_waitset_create(&waitset), 0);
 	assert_int_equal(apus_reader_read_condition(r, NULL, &condition), 0);
 	assert_int_equal(apus_waitset_attach(waitset, condition), 0);
@@ -238,11 +228,10 @@ static void a_waitset_and_a_descriptor_see_each_sample(void **state)
 	assert_int_equal(poll(&event, 1, 0), 1);
 }
 
-static void a_log_that_was_left_wakes_a_loop_that_goes_to_sleep(void **state)
+static void a_log_that_was_left_wakes_a_loop_that_goes_to_sleep(void **)
 {
 	struct pollfd event = {.events = POLLIN};
 
-	(void)state;
 	try_in_vain();
 	write_ticks(1);
 	poll_after(r->worker, 1);
@@ -255,11 +244,10 @@ static void a_log_that_was_left_wakes_a_loop_that_goes_to_sleep(void **state)
 }
 
 /* The test cannot keep the writes within the loop's time, so it moves the expiry into the future. */
-static void a_poll_closes_the_batches_of_a_loop(void **state)
+static void a_poll_closes_the_batches_of_a_loop(void **)
 {
 	struct apus_dp_poller *poller = &w->worker->poller;
 
-	(void)state;
 	for (int i = 0; i < APUS_DP_LOOP_STREAK; i++)
 		poll_after(w->worker, 1);
 	assert_int_equal(apus_dp_poller_at(poller, poller->polled_at), APUS_DP_LOOP);
@@ -275,9 +263,8 @@ static void a_poll_closes_the_batches_of_a_loop(void **state)
 	assert_int_equal(w->dp->cache.count, 0);
 }
 
-static void a_loop_that_stops_polling_hides_nothing(void **state)
+static void a_loop_that_stops_polling_hides_nothing(void **)
 {
-	(void)state;
 	w->worker->poller.kind = APUS_DP_LOOP;
 	w->worker->poller.until = apus_mono_add(apus_mono_now(), 60 * SEC);
 	assert_int_equal(apus_write(w, &(struct tick){KEYS}), 0);
@@ -298,11 +285,10 @@ static void make_crowd(struct apus_writer **crowd)
 	route_settle(&p);
 }
 
-static void a_take_skips_idle_writers_and_misses_none(void **state)
+static void a_take_skips_idle_writers_and_misses_none(void **)
 {
 	struct apus_writer *crowd[CROWD];
 
-	(void)state;
 	make_crowd(crowd);
 	assert_in_range(r->dp->logs.count, 1, 5);
 	for (uint32_t i = 0; i < CROWD; i++) {
@@ -312,14 +298,13 @@ static void a_take_skips_idle_writers_and_misses_none(void **state)
 	}
 }
 
-static void many_writers_are_served_once_in_many_takes(void **state)
+static void many_writers_are_served_once_in_many_takes(void **)
 {
 	enum { EACH = 100 };
 	struct apus_writer *crowd[CROWD];
 	uint32_t next[CROWD] = {0}, refills = 0;
 	struct tick tick;
 
-	(void)state;
 	make_crowd(crowd);
 	for (uint32_t n = 0; n < CROWD * EACH; n++)
 		assert_int_equal(apus_write(crowd[n % CROWD], &(struct tick){0, n}), 0);

@@ -37,9 +37,8 @@ static void close_all(void)
 	apus_participant_destroy(receiver);
 }
 
-static bool visit(const struct apus_endpoint_info *endpoint, void *user)
+static bool visit(const struct apus_endpoint_info *, void *)
 {
-	(void)endpoint, (void)user;
 	pthread_testcancel();
 	return true;
 }

@@ -47,9 +47,8 @@ static void *write_on_request(void *unused)
 	return unused;
 }
 
-static void on_data(struct apus_reader *r, void *user)
+static void on_data(struct apus_reader *, void *)
 {
-	(void)r, (void)user;
 	sem_post(&heard);
 }
 

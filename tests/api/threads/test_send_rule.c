@@ -24,7 +24,7 @@ static uint64_t sample_sends;
 
 #define CALL(name) .call = APUS_DP_PACK_##name, .send_ns = SEND_NS
 
-static void the_rule_covers_every_call(void **state)
+static void the_rule_covers_every_call(void **)
 {
 	static const struct {
 		bool is_held;
@@ -69,20 +69,18 @@ static void the_rule_covers_every_call(void **state)
 		{true, {CALL(SLEEP)}},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++)
 		if (apus_dp_pack_rule(rows[i].facts) != rows[i].is_held)
 			fail_msg("row %zu", i);
 }
 
-static void pauses_lower_the_load(void **state)
+static void pauses_lower_the_load(void **)
 {
 	static const int64_t rows[][3] = {
 		/* gap, load, next load */
 		{SEC, 0, 0},       {SEND_NS, 3, 2},     {10 * SEND_NS, 5000, 4990},
 		{SEC, 1000000, 0}, {SEND_NS - 1, 0, 1}, {1 - INT64_MAX, 16, 17}};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(rows); i++)
 		assert_int_equal(apus_dp_pack_load((struct apus_dp_pack_facts){
 					 CALL(WRITE), .gap_ns = rows[i][0], .load = rows[i][1]}),
@@ -119,12 +117,11 @@ static void open_loop(const char *send_thread)
 	worker->config.queue->ops = &counting_ops;
 }
 
-static int close_loop(void **state)
+static int close_loop(void **)
 {
 	const int64_t end = route_now() + 60 * SEC;
 	struct tick tick;
 
-	(void)state;
 	worker->poller = (struct apus_dp_poller){0};
 	worker->pack.send_ns = 0;
 	worker->config.queue->ops = real_ops;
@@ -168,9 +165,8 @@ static uint64_t poll_once(void)
 	return sample_sends - before;
 }
 
-static void a_burst_takes_two_sends(void **state)
+static void a_burst_takes_two_sends(void **)
 {
-	(void)state;
 	open_loop("caller");
 	assert_int_equal(write_tick(true), 1);
 	for (int i = 1; i < BURST; i++)
@@ -180,9 +176,8 @@ static void a_burst_takes_two_sends(void **state)
 }
 
 /* A pause of the host can make a round trip look quicker than a send. */
-static void quick_round_trips_are_not_held(void **state)
+static void quick_round_trips_are_not_held(void **)
 {
-	(void)state;
 	open_loop("caller");
 	assert_int_equal(write_tick(true), 1);
 	for (int i = 1; i < APUS_DP_PACK_AFTER; i++) {
@@ -192,9 +187,8 @@ static void quick_round_trips_are_not_held(void **state)
 }
 
 /* On a DPDK port, the takes receive, and a loop may poll its worker only now and then. */
-static void the_wait_for_an_answer_ends_a_burst(void **state)
+static void the_wait_for_an_answer_ends_a_burst(void **)
 {
-	(void)state;
 	open_loop("caller");
 	assert_int_equal(write_tick(true), 1);
 	for (int i = 0; i < APUS_DP_PACK_AFTER; i++)
@@ -209,9 +203,8 @@ static void the_wait_for_an_answer_ends_a_burst(void **state)
 	assert_int_equal(write_tick(false), 1);
 }
 
-static void a_saturated_loop_fills_its_datagrams(void **state)
+static void a_saturated_loop_fills_its_datagrams(void **)
 {
-	(void)state;
 	open_loop("caller");
 	assert_int_equal(write_tick(true), 1);
 	for (int i = 0; i < APUS_DP_PACK_AFTER; i++) {
@@ -232,9 +225,8 @@ static void a_saturated_loop_fills_its_datagrams(void **state)
 	assert_true(poll_once() > 0 && !worker->pack.is_holding);
 }
 
-static void the_driving_thread_needs_no_ring(void **state)
+static void the_driving_thread_needs_no_ring(void **)
 {
-	(void)state;
 	open_loop("worker");
 	(void)poll_once();
 	for (int i = 0; i < BURST; i++)
@@ -253,12 +245,11 @@ static void *send_held(void *unused)
 }
 
 /* Otherwise each request that follows its predecessor's answer would wait for the timer too. */
-static void the_wait_for_another_thread_is_a_pause(void **state)
+static void the_wait_for_another_thread_is_a_pause(void **)
 {
 	struct apus_mono returned;
 	pthread_t thread;
 
-	(void)state;
 	open_loop("caller");
 	assert_int_equal(write_tick(true), 1);
 	assert_int_equal(write_tick(false), 0);

@@ -36,10 +36,8 @@ static struct {
 	int count;
 } logged = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-static inline void remember(void *user, enum apus_log_level level, const char *message)
+static inline void remember(void *, enum apus_log_level, const char *message)
 {
-	(void)user;
-	(void)level;
 	pthread_mutex_lock(&logged.lock);
 	if (logged.count < 256)
 		snprintf(logged.text[logged.count++], sizeof(logged.text[0]), "%s", message);
@@ -47,9 +45,8 @@ static inline void remember(void *user, enum apus_log_level level, const char *m
 }
 
 /** A cmocka set-up function. */
-static inline int begin_logging(void **state)
+static inline int begin_logging(void **)
 {
-	(void)state;
 	apus_log_flush();
 	logged.count = 0;
 	return apus_set_log_handler(remember, NULL, APUS_LOG_WARNING) ||

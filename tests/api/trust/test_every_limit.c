@@ -297,13 +297,12 @@ static void reach(void **state)
 }
 
 /* One limit hides another here, but tables of different small sizes meet. */
-static void all_limits_at_once(void **state)
+static void all_limits_at_once(void **)
 {
 	const char *settings[2 * LIMIT_COUNT + 5] = {"writer.linger", "0ns", "memory.growth",
 						     "off"};
 	size_t count = 4;
 
-	(void)state;
 	for (size_t i = 0; i < LIMIT_COUNT; i++) {
 		/* These would leave no reader. */
 		if (!limits[i].value || limits[i].exceed == large_filter ||
@@ -323,11 +322,10 @@ static void all_limits_at_once(void **state)
 	}
 }
 
-static void no_limit_is_missing(void **state)
+static void no_limit_is_missing(void **)
 {
 	const struct apus_setting *setting;
 
-	(void)state;
 	for (size_t idx = 0; (setting = apus_config_describe(idx)); idx++) {
 		size_t i = 0;
 

@@ -156,13 +156,12 @@ static struct apus_datagram expect(struct apus_udp *udp, uint32_t number, size_t
 	return d;
 }
 
-static void unicast_and_its_answer(void **state)
+static void unicast_and_its_answer(void **)
 {
 	static const size_t lengths[] = {1, 0, 1400, 9000, 65507};
 	struct apus_udp *udp = open_port(pair.r, (struct apus_udp_options){0});
 	const union address from = address_of(network->hosts[EXCHANGE], apus_udp_port(sender));
 
-	(void)state;
 	for (uint32_t i = 0; i < sizeof(lengths) / sizeof(lengths[0]); i++) {
 		const int64_t before = route_now();
 		struct apus_datagram d;
@@ -177,13 +176,12 @@ static void unicast_and_its_answer(void **state)
 	apus_udp_close(udp);
 }
 
-static void each_member_of_a_group_gets_its_source(void **state)
+static void each_member_of_a_group_gets_its_source(void **)
 {
 	struct apus_udp *other = open_feed(pair.r, stranger), *any = open_feed(pair.r, NULL),
 			*chosen = open_feed(pair.r, network->hosts[EXCHANGE]);
 	struct apus_datagram d;
 
-	(void)state;
 	for (uint32_t i = 0; i < 100; i++)
 		send_to(group, FEED_PORT, i, 40 + i);
 	for (uint32_t i = 0; i < 100; i++) {
@@ -210,7 +208,7 @@ static void flood(uint32_t count, size_t length)
 	}
 }
 
-static void a_full_queue_counts_and_starves_nobody(void **state)
+static void a_full_queue_counts_and_starves_nobody(void **)
 {
 	const uint32_t count = 3000;
 	struct apus_udp *full = open_port(
@@ -225,7 +223,6 @@ static void a_full_queue_counts_and_starves_nobody(void **state)
 	uint32_t received = 1;
 	int64_t end;
 
-	(void)state;
 	send_to(group, FEED_PORT, 255, 100);
 	lent = expect(full, 255, 100);
 	flood(count, 100);
@@ -288,15 +285,14 @@ static void wait_on(const char *mode)
 	apus_waitset_destroy(waitset);
 }
 
-static void a_waitset_waits(void **state)
+static void a_waitset_waits(void **)
 {
-	(void)state;
 	wait_on("spawned");
 	wait_on("driven");
 }
 
 /* Sleeps on the worker's descriptor until its polls have found the port's datagram. */
-static void the_descriptor_of_the_worker_waits(void **state)
+static void the_descriptor_of_the_worker_waits(void **)
 {
 	struct apus_participant *p = join(HANDLER, "driven");
 	struct pollfd fd = {.fd = apus_worker_fd(p, 0), .events = POLLIN};
@@ -304,7 +300,6 @@ static void the_descriptor_of_the_worker_waits(void **state)
 	struct apus_datagram d;
 	int64_t end = route_now() + PATIENCE;
 
-	(void)state;
 	for (uint32_t i = 0; i < 3; i++) {
 		while (apus_worker_poll(p, 0) != 0)
 			;
@@ -325,7 +320,7 @@ static void the_descriptor_of_the_worker_waits(void **state)
 	apus_participant_destroy(p);
 }
 
-static void errors_name_their_cause(void **state)
+static void errors_name_their_cause(void **)
 {
 	struct apus_udp *udp = open_port(pair.r, (struct apus_udp_options){0}), *none = NULL;
 	const struct {
@@ -345,7 +340,6 @@ static void errors_name_their_cause(void **state)
 	};
 	const union address to = address_of(group, 1), no_port = address_of(group, 0);
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		assert_failure(try_open(pair.r, cases[i].options, &none), cases[i].result,
 			       cases[i].cause);
@@ -371,7 +365,7 @@ static void *serve(void *relay)
 	return NULL;
 }
 
-static void the_daemon_refuses(void **state)
+static void the_daemon_refuses(void **)
 {
 	char directory[] = "/tmp/apus-test-udp-XXXXXX", command[64];
 	struct apus_config *config;
@@ -380,7 +374,6 @@ static void the_daemon_refuses(void **state)
 	struct apus_udp *none;
 	pthread_t thread;
 
-	(void)state;
 	config = apus_config_create();
 	assert_non_null(mkdtemp(directory));
 	apus_config_set(config, "worker.directory", directory, NULL, 0);
@@ -402,9 +395,8 @@ static void the_daemon_refuses(void **state)
 }
 
 /* A memif connects some time after both ends are open. */
-static int await_link(void **state)
+static int await_link(void **)
 {
-	(void)state;
 	route_match(&pair, make_writer(pair.w, "Link", &order_type, reliable_qos()), 1,
 		    make_reader(&pair, "Link", &order_type, reliable_qos()), 1);
 	sender = open_port(pair.w, (struct apus_udp_options){0});

@@ -149,11 +149,10 @@ static void play(enum route route, bool is_declared)
 	route_close(&pair);
 }
 
-static void batches_agree_with_a_list_of_changes(void **state)
+static void batches_agree_with_a_list_of_changes(void **)
 {
 	static const uint32_t key_counts[] = {1, 40, KEYS_MAX};
 
-	(void)state;
 	for (enum route route = ROUTE_SHM; route <= ROUTE_UDP; route++) {
 		longest_batch = 0;
 		for (unsigned i = 0; i < 6; i++) {
@@ -197,9 +196,8 @@ static bool keeps_order(const char *coalesce, struct apus_group_options group)
 	return is_ordered;
 }
 
-static void writers_keep_their_turns(void **state)
+static void writers_keep_their_turns(void **)
 {
-	(void)state;
 	assert_true(keeps_order("on", (struct apus_group_options){0}));
 	assert_true(keeps_order("off", (struct apus_group_options){0}));
 	assert_true(keeps_order("on", (struct apus_group_options){.ordered_access = true}));

@@ -76,9 +76,8 @@ static int set_up(void **state)
 	return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	route_close(&pair);
 	return 0;
 }
@@ -106,25 +105,23 @@ static void check_history(void)
 	assert_int_equal(route_reader_stat(joiner, "reader.lost.on_the_way"), 0);
 }
 
-static void a_joiner_gets_the_last_writes(void **state)
+static void a_joiner_gets_the_last_writes(void **)
 {
 	/* One key three times in a row, and a new key twice. */
 	static const uint32_t ids[] = {5, 5, 5, 7, KEYS - 1, KEYS - 1, 5, KEYS - 2, 7};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++)
 		write_key(writers[0], ids[i]);
 	assert_int_equal(open_count(writers[0]), sizeof(ids) / sizeof(*ids));
 	check_history();
 }
 
-static void a_dispose_follows_the_open_batch(void **state)
+static void a_dispose_follows_the_open_batch(void **)
 {
 	struct apus_reader *joiner;
 	struct apus_sample sample;
 	struct apus_select select = {0};
 
-	(void)state;
 	write_key(writers[0], KEYS - 1);
 	assert_int_equal(open_count(writers[0]), 1);
 	assert_int_equal(apus_dispose(writers[0], &(struct tick){KEYS - 1}), 0);
@@ -151,9 +148,8 @@ static void the_write_beyond_max_instances_is_refused(void **state)
 	check_history();
 }
 
-static void two_writers_take_turns(void **state)
+static void two_writers_take_turns(void **)
 {
-	(void)state;
 	write_key(writers[1], KEYS - 1); /* starts its timers */
 	write_key(writers[0], 1);
 	write_key(writers[0], 2);
@@ -164,20 +160,18 @@ static void two_writers_take_turns(void **state)
 	check_history();
 }
 
-static void a_full_ring_loses_no_last_value(void **state)
+static void a_full_ring_loses_no_last_value(void **)
 {
-	(void)state;
 	for (uint32_t i = 0; i < 20 * KEYS; i++)
 		write_key(writers[0], i * 7 % (KEYS - 10));
 	assert_int_not_equal(writers[0]->dp->readers.behind_count, 0);
 	check_history();
 }
 
-static void the_deadline_of_a_new_instance_runs(void **state)
+static void the_deadline_of_a_new_instance_runs(void **)
 {
 	struct apus_deadline_status status;
 
-	(void)state;
 	write_key(writers[0], KEYS - 1);
 	assert_int_equal(open_count(writers[0]), 1);
 	assert_int_equal(apus_writer_deadline_status(writers[0], NULL, &status), 0);

@@ -153,7 +153,6 @@ static void quotes_protect_text(void **)
 
 static void mistakes_are_pointed_out(void **state)
 {
-	(void)state;
 	assert_int_equal(load("sample_bytes = 100"), APUS_EINVAL);
 	assert_non_null(strstr(error, "did you mean sample.bytes?"));
 	assert_int_equal(load("domain = 1\n[application]\ndomain = 2"), 0);

@@ -48,9 +48,8 @@ int rig_open(void **)
 	return 0;
 }
 
-static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *place)
+static int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-	(void)info, (void)kind, (void)place;
 	return remove(path);
 }
 
@@ -108,19 +107,17 @@ static void warn(const char *text)
 	explain(last_warning, "%s", text);
 }
 
-static bool locate(void *user, const uint8_t *payload, size_t bytes,
-		   const struct apus_dp_addr *from, struct apus_dp_addr *to_out)
+static bool locate(void *, const uint8_t *, size_t, const struct apus_dp_addr *from,
+		   struct apus_dp_addr *to_out)
 {
-	(void)user, (void)payload, (void)bytes;
 	*to_out = *from;
 	return true;
 }
 
-static void post(void *user, const struct apus_dp_addr *to, const uint8_t *bytes, size_t count)
+static void post(void *user, const struct apus_dp_addr *, const uint8_t *bytes, size_t count)
 {
 	struct datagram *d = &flying[end % IN_FLIGHT_MAX].d;
 
-	(void)to;
 	((struct node *)user)->sent_bytes += count;
 	if (end - first == IN_FLIGHT_MAX || count > sizeof(d->bytes))
 		return;
@@ -137,10 +134,9 @@ static void announce(void *user, const struct apus_dp_addr *to)
 	post(user, to, n->announcement.bytes, n->announcement.length);
 }
 
-static bool admit(void *user, const struct apus_prefix *prefix, const uint8_t *payload,
-		  size_t bytes, const struct apus_dp_addr *from)
+static bool admit(void *user, const struct apus_prefix *, const uint8_t *, size_t,
+		  const struct apus_dp_addr *)
 {
-	(void)prefix, (void)payload, (void)bytes, (void)from;
 	return ((struct node *)user)->has_peer = true;
 }
 
@@ -150,24 +146,21 @@ static void evict(void *user, const struct apus_prefix *)
 	((struct node *)user)->evictions++;
 }
 
-static void greet(void *user, const struct apus_prefix *prefix)
+static void greet(void *, const struct apus_prefix *)
 {
-	(void)user, (void)prefix;
 }
 
 static void rematch(void *)
 {
 }
 
-static bool has_participant(void *user, const struct apus_prefix *prefix, struct apus_dp_addr *addr)
+static bool has_participant(void *user, const struct apus_prefix *, struct apus_dp_addr *)
 {
-	(void)prefix, (void)addr;
 	return ((struct node *)user)->has_peer;
 }
 
-static bool has_endpoint(void *user, const struct apus_guid *guid)
+static bool has_endpoint(void *, const struct apus_guid *)
 {
-	(void)user, (void)guid;
 	return true;
 }
 
@@ -175,14 +168,12 @@ static void inform(const char *)
 {
 }
 
-static void review(void *user, const struct apus_prefix *prefix, bool has_refused)
+static void review(void *, const struct apus_prefix *, bool)
 {
-	(void)user, (void)prefix, (void)has_refused;
 }
 
-static void repeat_record(void *user, struct apus_eid eid)
+static void repeat_record(void *, struct apus_eid)
 {
-	(void)user, (void)eid;
 }
 
 /* ---- the two nodes ---- */

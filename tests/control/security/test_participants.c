@@ -193,9 +193,8 @@ static void samples_cost_no_allocation(void **)
 	assert_int_equal(count, 0);
 }
 
-static bool hides_nothing(struct apus_sec *s, struct apus_eid eid)
+static bool hides_nothing(struct apus_sec *, struct apus_eid)
 {
-	(void)s, (void)eid;
 	return false;
 }
 
@@ -354,9 +353,8 @@ static void grant(char *name, const char *from, const char *to)
 	KEYS("sign", ".", name);
 }
 
-static bool allows_all(struct apus_sec *s, const struct apus_sec_endpoint *e, char *reason)
+static bool allows_all(struct apus_sec *, const struct apus_sec_endpoint *, char *)
 {
-	(void)s, (void)e, (void)reason;
 	return true;
 }
 

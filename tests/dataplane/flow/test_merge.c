@@ -25,12 +25,11 @@ static struct apus_mono now(void)
 	return (struct apus_mono){APUS_NS_PER_SEC + step * STEP_NS};
 }
 
-static void deliver(struct apus_dp_worker *w, const uint8_t *bytes, size_t length,
-		    const struct apus_dp_addr *from, struct apus_mono at)
+static void deliver(struct apus_dp_worker *, const uint8_t *bytes, size_t length,
+		    const struct apus_dp_addr *, struct apus_mono)
 {
 	uint32_t number;
 
-	(void)w, (void)from, (void)at;
 	memcpy(&number, bytes + length - sizeof(number), sizeof(number));
 	assert_true(number > last);
 	last = number;

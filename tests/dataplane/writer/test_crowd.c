@@ -19,15 +19,13 @@ static struct fan fan;
 static uint32_t heartbeats[READERS], ack_count = 1;
 static unsigned seed = 1;
 
-static const char *no_filter(void *, uint32_t, char text[128])
+static const char *no_filter(void *, uint32_t, char[128])
 {
-	(void)text;
 	return NULL;
 }
 
-static const char *by_halves(void *, uint32_t reader, char text[128])
+static const char *by_halves(void *, uint32_t reader, char[128])
 {
-	(void)text;
 	return reader % 2 ? "x = 1" : "x = 0";
 }
 

@@ -247,11 +247,10 @@ static uint64_t settle_and_check(void)
 		sum;                                                               \
 	})
 
-static void a_sample_that_several_readers_want_leaves_once(void **state)
+static void a_sample_that_several_readers_want_leaves_once(void **)
 {
 	static const char *const filters[] = {"x IN (0, 1000)", "y = 0", "x = y"};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_ARRAY_LENGTH(filters); i++) {
 		begin((struct setup){.last_filter = filters[i]});
 		match(READERS);
@@ -293,11 +292,10 @@ static void a_change_leaves_once_despite_disjoint_filters(void **)
 	end();
 }
 
-static void a_joiner_draws_no_answers_from_a_crowd(void **state)
+static void a_joiner_draws_no_answers_from_a_crowd(void **)
 {
 	enum { HISTORY = 200, JOINERS = 20 };
 
-	(void)state;
 	for (uint32_t loss = 0; loss <= 20; loss += 20) {
 		uint64_t answers;
 

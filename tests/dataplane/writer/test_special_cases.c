@@ -62,15 +62,13 @@ static uint32_t count_sent(uint8_t kind, uint32_t address)
 	return count;
 }
 
-static const char *no_filter(void *, uint32_t, char text[128])
+static const char *no_filter(void *, uint32_t, char[128])
 {
-	(void)text;
 	return NULL;
 }
 
-static const char *by_sign(void *, uint32_t reader, char text[128])
+static const char *by_sign(void *, uint32_t reader, char[128])
 {
-	(void)text;
 	return reader == 1 ? "x < 0" : "x > 0";
 }
 

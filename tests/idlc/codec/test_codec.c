@@ -45,11 +45,10 @@ static void damage_and_compare(const struct apus_type *type, size_t bytes, struc
 	compare_payload(type, other, bytes);
 }
 
-static void codecs_agree_with_the_walk(void **state)
+static void codecs_agree_with_the_walk(void **)
 {
 	struct sample_random r = {.state = 1};
 
-	(void)state;
 	for (const struct apus_type *const *type = types; *type; type++) {
 		assert_int_equal(apus_type_check(*type), 0);
 		for (int i = 0; i < SAMPLES; i++) {
@@ -65,12 +64,11 @@ static void codecs_agree_with_the_walk(void **state)
 }
 
 /* Types of run time and of older generated code have programs in place of codecs. */
-static void programs_agree_with_codecs(void **state)
+static void programs_agree_with_codecs(void **)
 {
 	static _Alignas(16) uint8_t sample[COMPARE_ROOM], arena[COMPARE_ROOM];
 	struct apus_op ops[APUS_OPS_MAX];
 
-	(void)state;
 	for (const struct apus_type *const *type = types; *type; type++)
 		for (int i = 0; i < SAMPLES; i++) {
 			const int representation = i % 2 ? APUS_XCDR2 : APUS_XCDR1;
@@ -97,9 +95,8 @@ static bool reads(const struct apus_type *reader, const struct apus_type *writer
 			       compare_sample(writer, representation, seed, payload));
 }
 
-static void codecs_skip_added_members_and_decline_missing_ones(void **state)
+static void codecs_skip_added_members_and_decline_missing_ones(void **)
 {
-	(void)state;
 	for (uint64_t seed = 0; seed < SAMPLES; seed++) {
 		assert_true(reads(&s_old_a_type, &s_new_a_type, APUS_XCDR2, seed));
 		assert_true(reads(&s_old_m_type, &s_new_m_type, APUS_XCDR1, seed));
@@ -109,19 +106,17 @@ static void codecs_skip_added_members_and_decline_missing_ones(void **state)
 	}
 }
 
-static int encode_marker(const void *sample, uint8_t *out, size_t room)
+static int encode_marker(const void *, uint8_t *, size_t)
 {
-	(void)sample, (void)out, (void)room;
 	return 1;
 }
 
-static void library_declines_other_versions_and_changed_types(void **state)
+static void library_declines_other_versions_and_changed_types(void **)
 {
 	struct apus_codec codec = *(const struct apus_codec *)s_base_f_type.ops_xcdr1;
 	struct apus_type type = s_base_f_type;
 	uint64_t sample[2] = {0};
 
-	(void)state;
 	codec.encode = encode_marker;
 	codec.decode = NULL;
 	type.ops_xcdr1 = &codec.apus_head;

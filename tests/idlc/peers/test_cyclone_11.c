@@ -250,12 +250,11 @@ static void check_built_with_11(const struct recording *r, const struct apus_typ
 		fail_msg("%s: told to version 0.10: %d", type.name, record.types.minimal.kind != 0);
 }
 
-static void types_match(void **state)
+static void types_match(void **)
 {
 	struct recording *r = open_recording("types.pcapng", EID_SUBSCRIPTIONS);
 	unsigned int count = 0, withheld = 0;
 
-	(void)state;
 	for (size_t i = 0; i < SHAPE_COUNT; i++) {
 		const struct heard *h = &r->shapes[i];
 		struct apus_wire_type_hash ours;

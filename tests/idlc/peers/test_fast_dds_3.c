@@ -82,9 +82,8 @@ static int from_fast_dds(const struct apus_type *type, const char *hex, uint8_t 
 				   out, ROOM);
 }
 
-static void hashes_are_the_peers(void **state)
+static void hashes_are_the_peers(void **)
 {
-	(void)state;
 	for (const struct observed *o = observed; o < observed + sizeof(observed) / sizeof(*o);
 	     o++) {
 		uint8_t sample[ROOM], key[ROOM], found[ROOM], wanted[16], hash[16];
@@ -107,7 +106,7 @@ static void hashes_are_the_peers(void **state)
 	}
 }
 
-static void dialects_share_a_hash_only_where_they_agree(void **state)
+static void dialects_share_a_hash_only_where_they_agree(void **)
 {
 	static const struct {
 		const struct apus_type *type;
@@ -122,7 +121,6 @@ static void dialects_share_a_hash_only_where_they_agree(void **state)
 		{&MaskBehind_type, APUS_WIRE_FAST_DDS_2, APUS_WIRE_FAST_DDS_3},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		assert_int_equal(apus_wire_keyplan_init(&plan, cases[i].type, 0), 0);
 		assert_int_equal(plan.hashes[APUS_WIRE_FAST_DDS_2].same_as, cases[i].fast_2);
@@ -144,7 +142,7 @@ static void check_collections(const struct Collections *c)
 	assert_true(c->pick._d == T2 && c->pick._u.b[0] == M1 && c->pick._u.b[1] == M2);
 }
 
-static void samples_are_the_peers(void **state)
+static void samples_are_the_peers(void **)
 {
 	static const char *const payloads[] = {
 		"0003000000000c0002000000010000000200000001000700030000000102030002001000"
@@ -156,7 +154,6 @@ static void samples_are_the_peers(void **state)
 		"060000000200010002000000",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < 2; i++) {
 		_Alignas(16) uint8_t arena[ROOM];
 		uint8_t ours[ROOM], back[ROOM], wanted[ROOM];
@@ -176,19 +173,17 @@ static void samples_are_the_peers(void **state)
 	}
 }
 
-static void the_standard_layout_is_refused(void **state)
+static void the_standard_layout_is_refused(void **)
 {
 	uint8_t out[ROOM];
 
-	(void)state;
 	assert_int_equal(from_fast_dds(&Enums8_type, "00070000080000000100000002000000", out),
 			 APUS_EENCODING);
 }
 
 /* Programs that honour @bit_bound need no translation, except for the DHEADER of a collection. */
-static void narrow_enums_are_standard(void **state)
+static void narrow_enums_are_standard(void **)
 {
-	(void)state;
 	assert_false(apus_wire_needs_translation(&Narrow_type, APUS_WIRE_FAST_DDS_3, APUS_XCDR1));
 	assert_false(apus_wire_needs_translation(&Narrow_type, APUS_WIRE_FAST_DDS_3, APUS_XCDR2));
 	assert_false(apus_wire_needs_translation(&Narrow18_type, APUS_WIRE_FAST_DDS_3, APUS_XCDR1));

@@ -58,9 +58,8 @@ static struct round prepare(size_t number, bool key_only)
 	return r;
 }
 
-static void same_bytes_as_the_encoder(void **state)
+static void same_bytes_as_the_encoder(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < 2 * SHAPE_COUNT * ROUNDS; i++) {
 		const bool key_only = i % 2;
 		const struct round r = prepare(i / 2, key_only);
@@ -77,12 +76,11 @@ static void same_bytes_as_the_encoder(void **state)
 	}
 }
 
-static void xtypes_keys_name_the_same_instance(void **state)
+static void xtypes_keys_name_the_same_instance(void **)
 {
 	static struct apus_wire_keyplan plan;
 	uint8_t key[APUS_WIRE_KEY_LIMIT_DEFAULT], found[APUS_WIRE_KEY_LIMIT_DEFAULT];
 
-	(void)state;
 	for (size_t i = 0; i < SHAPE_COUNT * ROUNDS; i++) {
 		const struct round r = prepare(i, true);
 		int bytes, key_bytes;
@@ -111,11 +109,10 @@ static int translate(const struct apus_type *type, enum apus_wire_dialect dialec
 }
 
 /* test_fast_dds_3.c and the recordings in the interop cases hold the layouts themselves. */
-static void dialects_translate_back(void **state)
+static void dialects_translate_back(void **)
 {
 	size_t changed[APUS_WIRE_DIALECTS] = {0};
 
-	(void)state;
 	for (size_t i = 0; i < APUS_WIRE_DIALECTS * SHAPE_COUNT * ROUNDS; i++) {
 		const enum apus_wire_dialect d = (enum apus_wire_dialect)(i % APUS_WIRE_DIALECTS);
 		const struct round r = prepare(i / APUS_WIRE_DIALECTS, false);
@@ -142,12 +139,11 @@ static void dialects_translate_back(void **state)
 }
 
 /* Dialects that a plan calls the same share a reader's table, so they must be the same. */
-static void hashes_of_each_dialect_lead_back(void **state)
+static void hashes_of_each_dialect_lead_back(void **)
 {
 	static struct apus_wire_keyplan plan;
 	uint8_t key[APUS_WIRE_KEY_LIMIT_DEFAULT], found[APUS_WIRE_KEY_LIMIT_DEFAULT];
 
-	(void)state;
 	for (size_t i = 0; i < SHAPE_COUNT * ROUNDS; i++) {
 		const struct round r = prepare(i, true);
 		uint8_t hashes[APUS_WIRE_DIALECTS][16];
@@ -175,9 +171,8 @@ static bool is_refused_or_copied(int result)
 }
 
 /* The copy has exactly the payload's size, so that a sanitizer sees a read beyond it. */
-static void damaged_input_is_refused_or_copied(void **state)
+static void damaged_input_is_refused_or_copied(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < SHAPE_COUNT * ROUNDS; i++) {
 		const enum apus_wire_transcode what = (enum apus_wire_transcode)(i % 3);
 		const struct round r = prepare(i, what != APUS_WIRE_SAMPLE);

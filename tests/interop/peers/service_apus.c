@@ -12,11 +12,10 @@
 
 #define PATIENCE_NS INT64_C(30000000000)
 
-static void print_data(const struct apus_graph_event *event, void *user)
+static void print_data(const struct apus_graph_event *event, void *)
 {
 	struct apus_endpoint_data d;
 
-	(void)user;
 	if (event->participant->local)
 		return;
 	if (!event->endpoint) {

@@ -53,24 +53,21 @@ STUB int rte_eal_has_pci(void)
 	return has_eal;
 }
 
-STUB int rte_eal_hotplug_add(const char *bus, const char *name, const char *arguments)
+STUB int rte_eal_hotplug_add(const char *, const char *, const char *)
 {
 	const int rc = REAL(rte_eal_hotplug_add)("vdev", VDEV, "no-rx=1");
 
-	(void)bus, (void)name, (void)arguments;
 	nic.probes++;
 	return rc ? rc : rte_eth_dev_get_port_by_name(VDEV, &port_id);
 }
 
-STUB int rte_eal_hotplug_remove(const char *bus, const char *name)
+STUB int rte_eal_hotplug_remove(const char *, const char *)
 {
-	(void)bus, (void)name;
 	return REAL(rte_eal_hotplug_remove)("vdev", VDEV);
 }
 
-STUB const char *rte_dev_name(const struct rte_device *device)
+STUB const char *rte_dev_name(const struct rte_device *)
 {
-	(void)device;
 	return config.device;
 }
 
@@ -119,9 +116,8 @@ static uint16_t transmit(void *, struct rte_mbuf **frames, uint16_t count)
 	return count;
 }
 
-static uint16_t receive(void *ring, struct rte_mbuf **frames, uint16_t count)
+static uint16_t receive(void *, struct rte_mbuf **frames, uint16_t)
 {
-	(void)ring, (void)count;
 	frames[0] = nic.arriving;
 	nic.arriving = NULL;
 	return frames[0] != NULL;
@@ -187,16 +183,14 @@ STUB int rte_eth_dev_set_vlan_offload(uint16_t, int mask)
 	return 0;
 }
 
-STUB int rte_eth_dev_set_mc_addr_list(uint16_t id, struct rte_ether_addr *list, uint32_t count)
+STUB int rte_eth_dev_set_mc_addr_list(uint16_t, struct rte_ether_addr *, uint32_t)
 {
-	(void)id, (void)list, (void)count;
 	note_control_call();
 	return 0;
 }
 
-STUB int rte_flow_flush(uint16_t id, struct rte_flow_error *error)
+STUB int rte_flow_flush(uint16_t, struct rte_flow_error *)
 {
-	(void)id, (void)error;
 	nic.flushes++;
 	return 0;
 }

@@ -99,9 +99,8 @@ STUB int rte_eal_init(int argc, char **argv)
 }
 
 /* Huge pages are ordinary ones here, and present only if they are granted. */
-STUB int mincore(void *start, size_t len, unsigned char *vec)
+STUB int mincore(void *, size_t, unsigned char *vec)
 {
-	(void)start, (void)len;
 	*vec = nic.grants_huge_pages;
 	return 0;
 }
@@ -124,17 +123,15 @@ STUB int rte_eal_has_pci(void)
 	return !nic.is_starting_eal;
 }
 
-STUB int rte_eal_hotplug_add(const char *bus, const char *name, const char *arguments)
+STUB int rte_eal_hotplug_add(const char *, const char *, const char *)
 {
 	int rc = nic.is_removed ? -ENODEV : REAL(rte_eal_hotplug_add)("vdev", VDEV, "no-rx=1");
 
-	(void)bus, (void)name, (void)arguments;
 	return rc ? rc : rte_eth_dev_get_port_by_name(VDEV, &nic.id);
 }
 
-STUB int rte_eal_hotplug_remove(const char *bus, const char *name)
+STUB int rte_eal_hotplug_remove(const char *, const char *)
 {
-	(void)bus, (void)name;
 	nic.group_count = 0;
 	return REAL(rte_eal_hotplug_remove)("vdev", VDEV);
 }
@@ -196,9 +193,8 @@ STUB int rte_eth_rx_queue_setup(uint16_t id, uint16_t idx, uint16_t count, unsig
 	return REAL(rte_eth_rx_queue_setup)(id, idx, count, node, conf, pool);
 }
 
-static uint16_t prepare(void *ring, struct rte_mbuf **frames, uint16_t count)
+static uint16_t prepare(void *, struct rte_mbuf **, uint16_t count)
 {
-	(void)ring, (void)frames;
 	nic.prepared += count;
 	return count;
 }
@@ -213,9 +209,8 @@ static uint16_t receive(void *ring, struct rte_mbuf **frames, uint16_t count)
 	return 1;
 }
 
-static void bark(struct rte_timer *timer, void *unused)
+static void bark(struct rte_timer *, void *)
 {
-	(void)timer, (void)unused;
 	if (atomic_exchange(&nic.is_dead, false))
 		nic.on_reset(nic.id, RTE_ETH_EVENT_INTR_RESET, nic.on_reset_argument, NULL);
 }
@@ -238,9 +233,8 @@ STUB int rte_eth_promiscuous_enable(uint16_t id)
 	return rte_eth_allmulticast_enable(id);
 }
 
-STUB int rte_flow_isolate(uint16_t id, int set, struct rte_flow_error *error)
+STUB int rte_flow_isolate(uint16_t, int set, struct rte_flow_error *)
 {
-	(void)id, (void)error;
 	if (nic.is_started)
 		return -EBUSY;
 	nic.is_isolated = set;
@@ -273,10 +267,9 @@ STUB int rte_eth_dev_set_mc_addr_list(uint16_t, struct rte_ether_addr *list, uin
 	return 0;
 }
 
-STUB struct rte_flow *rte_flow_create(uint16_t id, const struct rte_flow_attr *attributes,
+STUB struct rte_flow *rte_flow_create(uint16_t, const struct rte_flow_attr *,
 				      const struct rte_flow_item pattern[],
-				      const struct rte_flow_action actions[],
-				      struct rte_flow_error *error)
+				      const struct rte_flow_action[], struct rte_flow_error *)
 {
 	const struct rte_flow_item_ipv4 *spec = pattern[2].spec, *mask = pattern[2].mask;
 	const struct rte_flow_item_ipv4 *last = pattern[2].last ? pattern[2].last : spec;
@@ -284,7 +277,6 @@ STUB struct rte_flow *rte_flow_create(uint16_t id, const struct rte_flow_attr *a
 	const struct rte_flow_item_udp *udp = pattern[3].spec;
 	struct rte_flow *flow = nic.flows;
 
-	(void)id, (void)attributes, (void)actions, (void)error;
 	if (mask->hdr.fragment_offset && !driver.name)
 		return NULL;
 	/* mlx5 matches no fragment, or all. */
@@ -305,9 +297,8 @@ STUB struct rte_flow *rte_flow_create(uint16_t id, const struct rte_flow_attr *a
 	return flow;
 }
 
-STUB int rte_flow_destroy(uint16_t id, struct rte_flow *flow, struct rte_flow_error *error)
+STUB int rte_flow_destroy(uint16_t, struct rte_flow *flow, struct rte_flow_error *)
 {
-	(void)id, (void)error;
 	flow->exists = false;
 	nic.rules--;
 	return 0;
@@ -333,16 +324,14 @@ STUB int rte_eth_dev_reset(uint16_t id)
 	return -EIO;
 }
 
-STUB int rte_dev_dma_map(struct rte_device *device, void *at, uint64_t iova, size_t bytes)
+STUB int rte_dev_dma_map(struct rte_device *, void *, uint64_t iova, size_t bytes)
 {
-	(void)device, (void)at;
 	nic.iova = iova + bytes;
 	return 0;
 }
 
-STUB int rte_dev_dma_unmap(struct rte_device *device, void *at, uint64_t iova, size_t bytes)
+STUB int rte_dev_dma_unmap(struct rte_device *, void *, uint64_t, size_t)
 {
-	(void)device, (void)at, (void)iova, (void)bytes;
 	return 0;
 }
 

@@ -56,9 +56,8 @@ int rte_mbuf_dyn_rx_timestamp_register(int *field_offset, uint64_t *rx_flag)
 	return 0;
 }
 
-static int plain_rx(struct apus_dp_queue *q, int max, struct apus_dp_rx *out)
+static int plain_rx(struct apus_dp_queue *, int, struct apus_dp_rx *out)
 {
-	(void)q, (void)max;
 	queue.now.ns = now_ns;
 	*out = (struct apus_dp_rx){0};
 	return nic.has_frame;
