@@ -30,9 +30,9 @@ enum desk_route { DESK_SHM, DESK_UDP, DESK_PORT };
 enum desk_call { DESK_QUEUE, DESK_SLEEP, DESK_VALUES, DESK_INFOS, DESK_NEXT, DESK_LOANS };
 
 struct desk_options {
-	int type; /* enum desk_type */
+	enum desk_type type;
 	int topic_count, rate, burst;
-	int route;    /* enum desk_route */
+	enum desk_route route;
 	int is_flood; /* each burst follows the poll after the one before */
 	uint32_t
 		window; /* set by a carrier without flow control: the most samples that a flood has under way */
@@ -40,7 +40,7 @@ struct desk_options {
 	const char *settings[16]; /* of this side */
 	int has_last;             /* a DDS writer keeps each symbol's last value for late readers */
 	/* Only Apus has the rest. */
-	int call;       /* enum desk_call */
+	enum desk_call call;
 	int depth;      /* of the readers' KEEP_LAST; 0: KEEP_ALL */
 	int has_filter; /* which every sample passes */
 	int has_standby; /* each topic has a silent second writer, exclusive ownership and a deadline */

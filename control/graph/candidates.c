@@ -25,12 +25,12 @@
 
 /* ---- the index ---------------------------------------------------------------------------------- */
 
-enum index_kind { BY_PARTITION, BY_TERMS };
+enum index_kind : uint16_t { BY_PARTITION, BY_TERMS };
 
 /* Names one circular list or run. It is hashed as bytes, so it has no padding. */
 struct key {
 	uint32_t group, hash;
-	uint16_t kind;
+	enum index_kind kind;
 	bool is_writer, is_local;
 };
 
@@ -72,8 +72,8 @@ static struct key key_of(const struct apus_ctl_graph *g, enum index_kind kind, u
 	const struct apus_ctl_endpoint *e =
 		endpoint_at(g, kind == BY_TERMS ? idx : g->entries[idx].endpoint);
 
-	return (struct key){e->group, kind == BY_TERMS ? e->terms_hash : g->entries[idx].hash,
-			    (uint16_t)kind, e->is_writer, e->is_local};
+	return (struct key){e->group, kind == BY_TERMS ? e->terms_hash : g->entries[idx].hash, kind,
+			    e->is_writer, e->is_local};
 }
 
 static uint32_t bits_of(const struct apus_ctl_graph *g, struct key key)

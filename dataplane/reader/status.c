@@ -177,7 +177,7 @@ void apus_dp_reader_note_limit(struct apus_dp_reader *r, enum apus_dp_refusal wh
 	bool is_normal = !is_dropped && (r->inbox.history.options.keep_all || r->member) &&
 			 (why == APUS_DP_REFUSED_SAMPLES || why == APUS_DP_REFUSED_PER_INSTANCE);
 
-	r->room.last_refusal = (int)why;
+	r->room.last_refusal = why;
 	r->room.last_refused = instance;
 	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_REJECTED);
 	if (!is_normal && warns(r, why))

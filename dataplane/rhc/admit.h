@@ -67,7 +67,7 @@ enum apus_dp_step {
 };
 
 /** What is known of the content filter's result. */
-enum apus_dp_filter_word {
+enum apus_dp_filter_word : uint8_t {
 	APUS_DP_FILTER_UNKNOWN = 0,
 	APUS_DP_FILTER_REJECTED = 1 + APUS_DP_REJECT,
 	APUS_DP_FILTER_PASSED = 1 + APUS_DP_PASS,
@@ -89,8 +89,8 @@ struct apus_dp_arrival {
 	const struct apus_dp_marks *marks; /* NULL: none */
 	apus_seq began;                    /* step SET: the first sequence number of the match */
 	uint32_t match_slot;
-	uint8_t change;      /* enum apus_dp_change */
-	uint8_t filter_word; /* enum apus_dp_filter_word */
+	uint8_t change; /* enum apus_dp_change */
+	enum apus_dp_filter_word filter_word;
 	bool key_is_padded;  /* see base/short_hash.h */
 	bool has_data;       /* the payload is a whole sample, not only a key */
 	uint8_t hash_form;   /* of `key_hash`; see apus_dp_instances_find_hash() */

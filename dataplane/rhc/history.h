@@ -80,7 +80,11 @@ struct apus_dp_record {
 	uintptr_t slot_ref; /* APUS_DP_NONE: no payload */
 };
 
-enum apus_dp_entry_place { APUS_DP_ENTRY_FREE, APUS_DP_ENTRY_STORED, APUS_DP_ENTRY_WITHHELD };
+enum apus_dp_entry_place : uint8_t {
+	APUS_DP_ENTRY_FREE,
+	APUS_DP_ENTRY_STORED,
+	APUS_DP_ENTRY_WITHHELD
+};
 
 /** One entry. */
 struct apus_dp_sample {
@@ -91,7 +95,7 @@ struct apus_dp_sample {
 	uint32_t instance_prev, instance_next;
 	bool valid_data;
 	bool read;
-	uint8_t place; /* enum apus_dp_entry_place */
+	enum apus_dp_entry_place place;
 	bool has_extra;
 };
 

@@ -12,7 +12,7 @@
 
 #include <apus/type.h>
 
-enum apus_wire_dialect {
+enum apus_wire_dialect : uint8_t {
 	APUS_WIRE_STANDARD,
 	/** Samples: in XCDR1, alignment restarts at the value of each optional member and of each
 	 *  member of a mutable struct. Fast CDR keeps that origin for all that follows, where others

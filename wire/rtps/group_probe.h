@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 /** What a reader does with the multicast of one writer. */
-enum apus_wire_group_mode {
+enum apus_wire_group_mode : uint8_t {
 	APUS_WIRE_GROUP_TAKE,
 	APUS_WIRE_GROUP_COUNT, /**< it ignores all but probes */
 	APUS_WIRE_GROUP_LEAVE, /**< likewise, and it leaves the IP group if it can */
@@ -19,7 +19,8 @@ enum apus_wire_group_mode {
 
 struct apus_wire_group_probe {
 	bool is_multicast;
-	uint8_t mode, round;
+	enum apus_wire_group_mode mode;
+	uint8_t round;
 	uint32_t ignored_bytes; /**< a running total, counted as for a REPORT */
 };
 

@@ -224,7 +224,7 @@ void apus_dp_writer_heartbeat_all(struct apus_dp_writer *w, struct apus_dp_desti
 
 /* due.c */
 
-enum apus_dp_action {
+enum apus_dp_action : int64_t {
 	APUS_DP_DO_SEND,     /* credit comes with time */
 	APUS_DP_DO_ANNOUNCE, /* a final HEARTBEAT, which only a reader that lacks something answers */
 	APUS_DP_DO_ASK,
@@ -233,8 +233,8 @@ enum apus_dp_action {
 	APUS_DP_DO_TALLY,    /* best-effort readers learn where the subflow has paused */
 };
 struct apus_dp_due {
-	struct apus_mono at; /* INT64_MAX ns: nothing is due */
-	int64_t action;      /* enum apus_dp_action; a narrower store would stall the return */
+	struct apus_mono at;        /* INT64_MAX ns: nothing is due */
+	enum apus_dp_action action; /* a narrower store would stall the return */
 };
 /** The next action of a subflow. It changes nothing. */
 struct apus_dp_due apus_dp_subflow_due(const struct apus_dp_writer *w,
