@@ -12,7 +12,7 @@ dpdk_sources = ['device.c', 'eal.c', 'flow.c', 'host.c', 'memif.c', 'nic.c', 'pc
 dpdk_sources += ['driver/nic_clock.c', 'capture.c', 'linger.c', 'log.c', 'nic_stats.c', 'pcapng.c', 'stamps.c']
 dpdk_sources += ['groups.c', 'plain_bind.c']
 
-# The XDP program is compiled for BPF, and embedded as a list of bytes.
+# The XDP program is compiled for BPF, and kernel/filter.c embeds it.
 bpf_clang = find_program('clang-22', 'clang', native: true, required: false)
 libbpf = dependency('libbpf', version: '>=0.8', required: false)
 if bpf_clang.found() and libbpf.found()
@@ -21,8 +21,7 @@ if bpf_clang.found() and libbpf.found()
               '-idirafter', libbpf.get_variable('includedir'),
               '-idirafter', meson.get_external_property('sys_root', '') + '/usr/include' / host_machine.cpu_family() + '-linux-gnu',
               '-c', '@INPUT@', '-o', '@OUTPUT@'])
-  dpdk_sources += ['kernel/filter.c', custom_target(input: filter_object, output: 'filter_object.h', capture: true,
-    command: [find_program('python3'), '-c', 'import sys; print(*open(sys.argv[1], "rb").read(), sep=",")', '@INPUT@'])]
+  dpdk_sources += ['kernel/filter.c', filter_object]
 else
   warning('Without clang and libbpf, an AF_XDP port takes all traffic of its interface.')
   dpdk_sources += 'kernel/filter_absent.c'
@@ -31,6 +30,7 @@ endif
 # layer is compiled with them.
 is_whole = is_lto or get_option('b_lto')
 dpdk_lib = static_library('apus_dpdk', dpdk_sources, is_whole ? ip_sources : [], pic: true,
+  c_args: '--embed-dir=' + meson.current_build_dir().replace(meson.global_build_root(), '.'),
   include_directories: root, dependencies: [threads, libbpf, dpdk_dep.as_system()])
 dpdk_parts = [is_whole ? [] : ip_lib, base_lib]
 # driver/quirks.c refers to the timer library only weakly.

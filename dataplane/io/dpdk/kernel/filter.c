@@ -14,8 +14,10 @@
 #define PROGRAM_NAME "apus_filter_2"
 #define MAPS_MAX     8
 
+/* The direct mode of ccache 4.7 overlooks a change of an embedded file. The word __TIME__ in this
+ * comment turns that mode off. */
 static const uint8_t object[] = {
-#include "filter_object.h"
+#embed "filter.bpf"
 };
 
 struct program {
