@@ -43,11 +43,4 @@
 #include <apus/diagnose.h>
 #include <apus/raw.h>
 
-/* Internal: these serve Apus's own store, commands and bindings. */
-#include <apus/progress.h>
-#include <apus/relay.h>
-#include <apus/ros_context.h>
-#include <apus/stats.h>
-#include <apus/store.h>
-
 #endif

@@ -27,6 +27,7 @@
 #undef Py_RETURN_NOTIMPLEMENTED
 
 #include <apus/apus.h>
+#include <apus/progress.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

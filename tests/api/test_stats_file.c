@@ -8,6 +8,7 @@
  * that is making the file.
  */
 #include <apus/apus.h>
+#include <apus/stats.h>
 
 #include <errno.h>
 #include <fcntl.h>

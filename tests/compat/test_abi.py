@@ -79,9 +79,14 @@ def check_library(library, include, scratch):
 
 
 def check_includes(include):
-    """A declaration may move to another header, if its old header includes that one."""
+    """A declaration may move to another header, if its old header includes that one.
+
+    The baseline's apus.h counts without its internal headers, which are compared by themselves.
+    """
     def names(folder, header):
-        text = run("gcc", "-E", "-P", "-dD", "-I", folder, folder / "apus" / header.name)
+        source = (folder / "apus" / header.name).read_text()
+        source = re.sub(r"/\* Internal: .*\n(#include .*\n)+", "", source) if header.name == "apus.h" else source
+        text = run("gcc", "-E", "-P", "-dD", "-I", folder, "-xc", "-", input=source)
         return set(re.findall(r"\b(?:apus_\w+(?=\(| \{)|APUS_\w+)", text))
 
     for header in (path for path in (RELEASE / "include/apus").glob("*.h") if path.name not in REMOVED):

@@ -13,6 +13,8 @@
 #include <set>
 #include <thread>
 
+#include <apus/ros_context.h>
+
 #include "core/wait.hpp"
 
 namespace rmw_apus

@@ -3,6 +3,8 @@
  * Goal: the end of a writer, a participant or a process loses nothing in silence, and waits for no other readers than its own.
  * Method: jobs are child processes. Their settings are the defaults, but for the route and the feature under test.
  */
+#include <apus/progress.h>
+
 #include "tests/api/defaults/support.h"
 
 #include "control/participant/core/participant.h"

@@ -6,8 +6,13 @@
  */
 #include "tests/api/trust/support.h"
 
+#include <apus/progress.h>
+#include <apus/relay.h>
 #include <apus/ros.h>
+#include <apus/ros_context.h>
 #include <apus/ros_types.h>
+#include <apus/stats.h>
+#include <apus/store.h>
 
 #include <signal.h>
 #include <sys/wait.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Goal: the profiles and rules of a settings file reach every kind of endpoint, and no other.
  * Method: files are loaded into one participant on loopback, whose endpoints report their QoS. */
+#include <apus/store.h>
+
 #include "tests/api/trust/support.h"
 #include "tests/api/support/tick_type.h"
 

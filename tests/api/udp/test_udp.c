@@ -5,6 +5,8 @@
  * Method: an exchange sends to a handler in this process. Exit 77 if the host lacks the network.
  * Usage: test_udp NETWORK [DPDK_LIBRARY] | daemon
  */
+#include <apus/relay.h>
+
 #include "tests/api/trust/support.h"
 
 #include <arpa/inet.h>
