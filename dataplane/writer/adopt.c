@@ -74,8 +74,7 @@ static void end_state(struct apus_dp_writer *w, uint32_t idx, bool died)
 static enum apus_dp_rules rules_for(const struct apus_dp_writer *w,
 				    const struct apus_dp_reader_match *m)
 {
-	const bool reports = apus_wire_peer_is_apus(&m->peer) &&
-			     apus_wire_may_ping(&m->peer, w->eid) && !w->config.proof_secret;
+	const bool reports = apus_wire_may_ping(&m->peer, w->eid) && !w->config.proof_secret;
 
 	if (m->reliable && w->config.reliable)
 		return reports ? APUS_DP_RULES_REPORTS : APUS_DP_RULES_STANDARD;

@@ -113,10 +113,10 @@ static inline bool apus_wire_peer_is_apus(const struct apus_wire_peer *peer)
 }
 
 /** True if a match of this writer can use PINGs and REPORTs. Discovery's built-in writers do not,
- *  because they also talk to addresses that are not validated. An older release waits for REPORTs too. */
+ *  because they also talk to addresses that are not validated. */
 static inline bool apus_wire_may_ping(const struct apus_wire_peer *peer, struct apus_eid writer)
 {
-	return peer->vendor == APUS_WIRE_VENDOR && (writer.value & 0xc0) != 0xc0;
+	return apus_wire_peer_is_apus(peer) && (writer.value & 0xc0) != 0xc0;
 }
 
 #endif

@@ -269,7 +269,7 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	struct apus_writer *w = writer->own->local.owner;
 	struct apus_prefix prefix = apus_guid_prefix(&reader->guid);
 	int why = APUS_SHM_NOT_OFFERED;
-	struct apus_ctl_shm_peer *peer = reader->participant->record.vendor == APUS_WIRE_VENDOR
+	struct apus_ctl_shm_peer *peer = apus_ctl_graph_is_apus(p->graph, &prefix)
 						 ? apus_ctl_shm_peer_of(p, &prefix, &why)
 						 : NULL;
 	uint32_t quota;
@@ -278,11 +278,6 @@ static enum apus_ctl_route first_out(struct apus_participant *p, const struct ap
 	if (!peer) {
 		p->shm->fell_back |= why == APUS_SHM_UNREACHABLE || why == APUS_SHM_MEMORY;
 		return to_network(p, match, why);
-	}
-	/* A reader of an older release would wait for an offer for ever. */
-	if (!apus_ctl_participant_is_current(reader->participant)) {
-		say_none(p, peer, &writer->guid, &reader->guid, APUS_SHM_VERSION);
-		return to_network(p, match, APUS_SHM_VERSION);
 	}
 	if (apus_ctl_shm_stays_idle(p, match, writer, reader, peer))
 		return APUS_CTL_ROUTE_PENDING;
