@@ -79,8 +79,8 @@ static_assert(sizeof(struct apus_shm_log_memory) == 256 && sizeof(struct apus_sh
 /** Where the memory of one reader is mapped. It is zero at first. */
 struct apus_shm_seating {
 	struct apus_shm_seat *seat;
-	apus_shm_word *spill; /* as many cells as the log has */
-	apus_shm_word *pins;  /* tickets.h */
+	apus_shm_word *spill;    /* as many cells as the log has */
+	apus_shm_word *retained; /* tickets.h */
 };
 
 struct apus_shm_log_shape {
@@ -304,7 +304,7 @@ static inline uint64_t apus_shm_cursor_word(struct apus_shm_cursor c)
 /** Acknowledges the records before a cursor that the reader has had. */
 static inline void apus_shm_log_acknowledge(const struct apus_shm_log_reader *r, uint64_t word)
 {
-	/* C release, pairs with apus_shm_log_refresh(): those records are read, and their pins set. */
+	/* C release, pairs with apus_shm_log_refresh(): those records are read, and their tickets retained. */
 	apus_shm_store(&r->at.seat->cursor, word, release);
 }
 

@@ -51,7 +51,7 @@ uint32_t apus_shm_tickets_held(const struct apus_shm_tickets *t, const struct ap
 	return held_from(t, 0, m->bit).count;
 }
 
-/* Before this position a reader holds only what it pins. It may be reading a record that it has lost. */
+/* Before this position a reader holds only what it retains. It may be reading a record that it has lost. */
 static uint64_t first_unread(const struct apus_shm_log *log, const struct apus_shm_member *m)
 {
 	uint64_t position = m->next.position;
@@ -64,22 +64,22 @@ static uint64_t first_unread(const struct apus_shm_log *log, const struct apus_s
 	return position > m->revoked ? position : m->revoked;
 }
 
-/* Marks and counts the tickets before a position that a reader holds and pins. */
-static uint32_t note_pins(struct apus_shm_tickets *t, const struct apus_shm_member *m,
-			  uint64_t position)
+/* Marks and counts the tickets before a position that a reader holds and retains. */
+static uint32_t note_retained(struct apus_shm_tickets *t, const struct apus_shm_member *m,
+			      uint64_t position)
 {
 	uint32_t count = 0;
 
-	for (uint32_t word = 0; word < APUS_SHM_PIN_WORDS(t->used); word++) {
-		/* Acquire, pairs with apus_shm_pin(): an unpinned slot may be written again. */
-		for (uint64_t pins = apus_shm_load(&m->at.pins[word], acquire); pins;
-		     pins &= pins - 1) {
-			const uint32_t ticket = 64 * word + (uint32_t)__builtin_ctzll(pins);
+	for (uint32_t word = 0; word < APUS_SHM_RETAINED_WORDS(t->used); word++) {
+		/* Acquire, pairs with apus_shm_retain(): a released slot may be written again. */
+		for (uint64_t retained = apus_shm_load(&m->at.retained[word], acquire); retained;
+		     retained &= retained - 1) {
+			const uint32_t ticket = 64 * word + (uint32_t)__builtin_ctzll(retained);
 
 			if (ticket >= t->used || !(t->items[ticket].holders & m->bit) ||
 			    t->items[ticket].position >= position)
 				continue;
-			t->items[ticket].pins |= m->bit;
+			t->items[ticket].retainers |= m->bit;
 			count++;
 		}
 	}
@@ -91,7 +91,7 @@ static void note_reader(struct apus_shm_tickets *t, const struct apus_shm_member
 	const uint64_t position = first_unread(t->log, m);
 	const uint32_t age = age_at(t, position), idx = (uint32_t)__builtin_ctzll(m->bit);
 
-	t->pinned[idx] = note_pins(t, m, position);
+	t->retained_count[idx] = note_retained(t, m, position);
 	t->unread[idx] = held_from(t, age, m->bit);
 	if (age < t->count)
 		of_age(t, age)->oldest_of |= m->bit;
@@ -115,8 +115,8 @@ void apus_shm_tickets_collect(struct apus_shm_tickets *t)
 		apus_invariant(item->holders && item->position < t->log->tail);
 		apus_invariant(kept == 0 || of_age(t, kept - 1)->position < item->position);
 		unread |= item->oldest_of;
-		item->holders &= unread | item->pins;
-		item->oldest_of = item->pins = 0;
+		item->holders &= unread | item->retainers;
+		item->oldest_of = item->retainers = 0;
 		if (item->holders) {
 			t->items[age].by_age = t->items[kept].by_age;
 			t->items[kept++].by_age = ticket;
@@ -130,15 +130,15 @@ void apus_shm_tickets_collect(struct apus_shm_tickets *t)
 }
 
 static inline bool is_at_limit(const struct apus_shm_tickets *t, uint32_t unread,
-			       uint64_t unread_bytes, uint32_t pinned)
+			       uint64_t unread_bytes, uint32_t retained_count)
 {
 	const uint32_t taken = t->count + t->elsewhere;
 
 	if (t->window_bytes && unread_bytes >= t->window_bytes && unread >= UNREAD_MIN)
 		return true;
 	if (!t->window)
-		return unread + pinned >= t->quota;
-	return pinned >= t->quota || unread >= t->window ||
+		return unread + retained_count >= t->quota;
+	return retained_count >= t->quota || unread >= t->window ||
 	       (unread && taken >= t->max / 2 && taken + 4 * unread >= t->max);
 }
 
@@ -155,7 +155,8 @@ static inline uint64_t find_full(const struct apus_shm_tickets *t, uint64_t mask
 		const int idx = __builtin_ctzll(rest);
 
 		if (is_at_limit(t, t->unread[idx].count + t->count - t->kept.count,
-				t->unread[idx].bytes + t->bytes - t->kept.bytes, t->pinned[idx]))
+				t->unread[idx].bytes + t->bytes - t->kept.bytes,
+				t->retained_count[idx]))
 			full |= rest & -rest;
 	}
 	return full;
@@ -165,7 +166,7 @@ void apus_shm_tickets_revoke(struct apus_shm_member *m, uint64_t position)
 {
 	apus_invariant(position > m->revoked);
 	m->revoked = position;
-	/* Seq_cst, pairs with apus_shm_try_pin(), and orders the relaxed store. */
+	/* Seq_cst, pairs with apus_shm_try_retain(), and orders the relaxed store. */
 	apus_shm_store(&m->at.seat->revoked, position, relaxed);
 	apus_shm_fence(seq_cst);
 }

@@ -116,7 +116,7 @@ static bool take(struct apus_dp_history *h, const struct apus_dp_select *select,
 	if (apus_dp_walk_lend(h, &walk, i, idx))
 		apus_dp_walk_finish(h, &walk, idx, &info);
 	h->options.release(NULL, h->entries[idx].record.slot_ref);
-	apus_dp_history_unpin(h, i);
+	apus_dp_history_unref(h, i);
 	return true;
 }
 

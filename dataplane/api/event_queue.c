@@ -65,7 +65,7 @@ static APUS_NOINLINE int swap_in_time(struct apus_event_queue *q,
 		*events_out = q->filling->events;
 		count = apus_dp_events_drop_expired(q, apus_dp_events_swap(q));
 		if (count == 0) {
-			apus_dp_events_unpin(q);
+			apus_dp_events_release_holds(q);
 			apus_dp_events_refill(q);
 		}
 	}
@@ -84,8 +84,8 @@ int apus_event_queue_take(struct apus_event_queue *queue, const struct apus_even
 		return APUS_ECLOSED;
 	w = queue->worker;
 	apus_dp_worker_take_data_turn(w);
-	if (APUS_UNLIKELY(queue->lent_pin_count)) {
-		apus_dp_events_unpin(queue);
+	if (APUS_UNLIKELY(queue->lent_hold_count)) {
+		apus_dp_events_release_holds(queue);
 		apus_dp_events_free_orphans(queue);
 	}
 	if (APUS_UNLIKELY(!apus_dp_slip_is_idle(&queue->slip, queue->record_count)))

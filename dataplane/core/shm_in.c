@@ -19,7 +19,7 @@ bool apus_dp_shm_lay_out(const struct apus_dp_shm_terms *terms, struct apus_dp_s
 		return false;
 	out->page_offset = terms->bit_idx % PAGE_OFFSETS * APUS_CACHE_LINE;
 	out->spill_offset = apus_page_round_up(out->page_offset + sizeof(struct apus_dp_shm_page) +
-					       APUS_SHM_PIN_WORDS(terms->ticket_max) * 8);
+					       APUS_SHM_RETAINED_WORDS(terms->ticket_max) * 8);
 	out->bytes = out->spill_offset + apus_shm_spill_bytes(out->shape);
 	return true;
 }
@@ -30,7 +30,7 @@ struct apus_dp_shm_page *apus_dp_shm_page_in(void *memory, const struct apus_dp_
 	struct apus_dp_shm_page *page = (void *)((uint8_t *)memory + layout->page_offset);
 
 	*seating_out = (struct apus_shm_seating){
-		&page->seat, (void *)((uint8_t *)memory + layout->spill_offset), page->pins};
+		&page->seat, (void *)((uint8_t *)memory + layout->spill_offset), page->retained};
 	return page;
 }
 
@@ -94,7 +94,7 @@ const uint8_t *apus_dp_shm_in_payload(struct apus_dp_shm_in *end, uint64_t offse
 	apus_prefetch(buffer, apus_dp_shm_warm_bytes(payload_bytes));
 	/* The writer reads these lines when it collects its slots, and the reader is about to change them. */
 	apus_prefetch_owned(&end->page->seat.cursor, 1);
-	apus_prefetch_owned(end->page->pins, 1);
+	apus_prefetch_owned(end->page->retained, 1);
 	end->lend_max = lend_max_for(end->quota, payload_bytes);
 	return buffer + APUS_DP_SLOT_PAYLOAD;
 }

@@ -76,7 +76,7 @@ struct apus_dp_shm_page {
 	/* Each sample up to this number has a record, is in `lost` or `owed`, or was not for the reader. It may lag. */
 	apus_shm_word covered;
 	uint8_t pad[96];
-	apus_shm_word pins[];
+	apus_shm_word retained[];
 };
 static_assert(sizeof(struct apus_dp_shm_page) == 384, "shared layout");
 

@@ -111,7 +111,7 @@ struct apus_dp_slot *apus_dp_slot_borrow(struct apus_dp_reader_state *s, uint32_
 				      .link = &r->loans.borrowed};
 	if (slot->next)
 		slot->next->link = &slot->next;
-	apus_shm_pin(&s->shm->log, ticket, true);
+	apus_shm_retain(&s->shm->log, ticket, true);
 	r->loans.borrowed = slot;
 	r->loans.borrowed_count++;
 	/* Relaxed: control reads it only after the match has ended; see end_borrowing(). */
@@ -123,7 +123,7 @@ static void end_borrowing(struct apus_dp_reader *r, struct apus_dp_slot *slot)
 {
 	struct apus_dp_shm_in *shm = slot->source;
 
-	apus_shm_pin(&shm->log, slot->ticket, false);
+	apus_shm_retain(&shm->log, slot->ticket, false);
 	*slot->link = slot->next;
 	if (slot->next)
 		slot->next->link = slot->link;

@@ -28,7 +28,7 @@ struct apus_dp_slot {
 	uint32_t holders;
 	uint32_t loans; /* holders that are loans */
 	/* Valid if the payload does not lie in the slot's own buffer. */
-	uint32_t ticket;               /* pins the writer's buffer */
+	uint32_t ticket;               /* retains the writer's buffer */
 	struct apus_dp_shm_in *source; /* NULL: the payload was copied into a second buffer */
 	struct apus_dp_slot *next, **link;
 };
@@ -177,7 +177,7 @@ static APUS_ALWAYS_INLINE void apus_dp_loan_close(struct apus_dp_reader *r, uint
 	loan->token += r->loans.mask + 1;
 	loan->next_free = r->loans.free;
 	r->loans.free = idx;
-	apus_dp_history_unpin(h, &h->instances.items[loan->instance_idx]);
+	apus_dp_history_unref(h, &h->instances.items[loan->instance_idx]);
 	if (APUS_LIKELY(loan->slot)) {
 		loan->slot->loans--;
 		apus_dp_slot_release(r, loan->slot);

@@ -133,7 +133,7 @@ bool apus_dp_inbox_release(struct apus_dp_inbox *inbox, uint32_t idx, struct apu
 		apus_dp_history_remove(h, idx);
 		return apus_dp_history_change(h, i, &record, &marks);
 	}
-	i->pins--;
+	i->refs--;
 	h->any_expires |= record.expires_at.ns != INT64_MAX;
 	apus_dp_history_store(h, i, idx, false, h->options.by_source,
 			      &inbox->counters.lost[APUS_DP_LOST_REPLACED]);

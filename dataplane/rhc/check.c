@@ -111,10 +111,10 @@ static uint32_t check_instance(const struct apus_dp_history *h, const struct apu
 	apus_invariant(!i->has_invalid || i->state != APUS_STATE_ALIVE);
 	apus_invariant(!apus_dp_instance_is_in(i, APUS_DP_PURGE) || i->state != APUS_STATE_ALIVE);
 	apus_invariant(!i->has_cold || t->cold[own].waiting == NONE ||
-		       (apus_dp_instance_is_in(i, APUS_DP_LATE) && i->pins));
+		       (apus_dp_instance_is_in(i, APUS_DP_LATE) && i->refs));
 	apus_invariant(i->ever_stored || i->first == NONE);
 	apus_invariant(apus_dp_instance_is_in(i, APUS_DP_IDLE) ==
-		       (i->first == NONE && i->pins == 0 &&
+		       (i->first == NONE && i->refs == 0 &&
 			(i->writers == 0 || i->state == APUS_STATE_DISPOSED)));
 	apus_invariant((uint8_t)(t->epoch - i->epoch) < APUS_DP_EVENTS_MAX + t->event_count);
 	apus_invariant(!h->is_indexed || (t->occupied[own / 64] >> own % 64 & 1) == (prev != NONE));
@@ -125,7 +125,7 @@ static uint32_t check_instance(const struct apus_dp_history *h, const struct apu
 void apus_dp_history_check(struct apus_dp_history *h)
 {
 	const struct apus_dp_instances *t = &h->instances;
-	uint32_t instances = 0, samples = 0, idle = 0, pins = 0;
+	uint32_t instances = 0, samples = 0, idle = 0, refs = 0;
 
 	/* A larger history is checked less often, so the cost of a call is constant on average. */
 	if (++h->unchecked < h->entries_used + t->keys.used)
@@ -140,10 +140,10 @@ void apus_dp_history_check(struct apus_dp_history *h)
 		samples += check_instance(h, i);
 		instances++;
 		idle += apus_dp_instance_is_in(i, APUS_DP_IDLE);
-		pins += i->pins;
+		refs += i->refs;
 	}
 	apus_invariant(instances == t->keys.count && instances <= t->options.capacity);
 	apus_invariant(samples == h->sample_count && idle == t->lists[APUS_DP_IDLE].count);
-	apus_invariant(pins >= h->loan_count + h->withheld_count);
+	apus_invariant(refs >= h->loan_count + h->withheld_count);
 	apus_invariant(h->loan_count <= h->options.max_loans);
 }

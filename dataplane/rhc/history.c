@@ -115,7 +115,7 @@ uint32_t apus_dp_history_withhold(struct apus_dp_history *h, struct apus_dp_inst
 	h->entries[idx].instance_idx = apus_dp_instance_idx(i);
 	h->entries[idx].valid_data = record->slot_ref != NONE;
 	h->entries[idx].place = APUS_DP_ENTRY_WITHHELD;
-	i->pins++;
+	i->refs++;
 	apus_dp_instances_mark(&h->instances, i, record->match_slot);
 	apus_dp_instances_settle(&h->instances, i);
 	return idx;
@@ -128,7 +128,7 @@ void apus_dp_history_remove(struct apus_dp_history *h, uint32_t idx)
 
 	apus_invariant(e->place != APUS_DP_ENTRY_FREE);
 	if (e->place == APUS_DP_ENTRY_WITHHELD)
-		i->pins--;
+		i->refs--;
 	else
 		apus_dp_history_unlink(h, i, idx);
 	apus_dp_history_free_entry(h, e, idx);
@@ -302,7 +302,7 @@ void apus_dp_history_purge_instance(struct apus_dp_history *h, struct apus_dp_in
 	apus_dp_instances_list(&h->instances, i, APUS_DP_PURGE, false);
 	while (i->first != NONE)
 		apus_dp_history_remove(h, i->first);
-	if (i->pins == 0 && i->writers == 0)
+	if (i->refs == 0 && i->writers == 0)
 		apus_dp_instances_drop(&h->instances, i);
 }
 

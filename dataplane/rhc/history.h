@@ -10,7 +10,7 @@
  * An entry names its payload by an opaque `slot_ref`. The history calls `release` once for each,
  * unless a take passes it on.
  *
- * A *withheld* entry waits outside the history and pins its instance: for its coherent set (sets.c), for
+ * A *withheld* entry waits outside the history and has a reference to its instance: for its coherent set (sets.c), for
  * the time-based filter (late.c), or as a last value (last_value.c).
  *
  * An entry without data reports that an instance was disposed or lost its last writer. Such a *notice*
@@ -451,7 +451,7 @@ bool apus_dp_history_is_purge_due(const struct apus_dp_history *h,
 void apus_dp_history_purge_instance(struct apus_dp_history *h, struct apus_dp_instance *i);
 
 /** Makes an instance one that the application has never been shown, without entries, writers or a
- *  deadline. Frees the instance unless it is pinned. */
+ *  deadline. Frees the instance unless it has references. */
 void apus_dp_history_reset_instance(struct apus_dp_history *h, struct apus_dp_instance *i,
 				    struct apus_mono now);
 

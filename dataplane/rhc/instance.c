@@ -209,7 +209,7 @@ void apus_dp_instances_list(struct apus_dp_instances *t, struct apus_dp_instance
 void apus_dp_instances_update_idle(struct apus_dp_instances *t, struct apus_dp_instance *i)
 {
 	apus_dp_instances_list(t, i, APUS_DP_IDLE,
-			       i->first == NONE && i->pins == 0 &&
+			       i->first == NONE && i->refs == 0 &&
 				       (i->writers == 0 || i->state == APUS_STATE_DISPOSED));
 }
 
@@ -224,7 +224,7 @@ void apus_dp_instances_drop(struct apus_dp_instances *t, struct apus_dp_instance
 {
 	const uint32_t idx = apus_dp_instance_idx(i);
 
-	apus_invariant(apus_dp_instance_is_in(i, APUS_DP_IDLE) && i->first == NONE && i->pins == 0);
+	apus_invariant(apus_dp_instance_is_in(i, APUS_DP_IDLE) && i->first == NONE && i->refs == 0);
 	t->has_forgotten |= i->ever_stored;
 	apus_dp_deadlines_stop(&t->deadlines, idx, t->clock);
 	while (i->listed)

@@ -7,7 +7,7 @@
  * An instance keeps its index for life. A table that follows use moves when it grows, so a pointer
  * to an instance is valid only until the next insertion or match.
  *
- * An instance is *idle* if it has no sample, is not pinned, and is disposed or has no writer. A
+ * An instance is *idle* if it has no sample and no reference, and is disposed or has no writer. A
  * full table evicts the instance that has been idle longest.
  */
 #ifndef APUS_DATAPLANE_INSTANCE_H
@@ -44,7 +44,7 @@ struct apus_dp_instance {
 	apus_instance handle;   /* uses of the index << 32 | (index + 1); 0: free */
 	uint32_t first, last;   /* its entries, oldest first */
 	uint32_t sample_count;  /* its entries with data */
-	uint32_t pins;          /* loans and waiting samples that need the instance */
+	uint32_t refs;          /* loans and waiting samples that need the instance */
 	uint32_t writers;       /* those that are registered */
 	uint32_t epoch : 8;     /* the table's, when it was last current; sweep.c */
 	uint32_t selected : 24; /* its entries in the present access; walk.h */
@@ -262,7 +262,7 @@ static inline uint32_t apus_dp_instance_waiting(const struct apus_dp_instances *
 }
 
 void apus_dp_instances_update_idle(struct apus_dp_instances *t, struct apus_dp_instance *i);
-/** Updates the idle list after a change of entries, pins, writers or state. */
+/** Updates the idle list after a change of entries, references, writers or state. */
 static inline void apus_dp_instances_settle(struct apus_dp_instances *t, struct apus_dp_instance *i)
 {
 	if (APUS_UNLIKELY(apus_dp_instance_is_in(i, APUS_DP_IDLE) || i->state != APUS_STATE_ALIVE ||

@@ -4,7 +4,7 @@
  *
  * The reader keeps the latest sample of each writer for each instance, also one that its filter or
  * a stronger writer suppressed. The kept entries of an instance form a list from `kept`, outside
- * the history, and each pins the instance. `kept_current` is the one that the application was given
+ * the history, and each refers to the instance. `kept_current` is the one that the application was given
  * last. When another entry becomes the value of the instance, the reader stores a copy of it.
  *
  * A standby's dispose is kept as an entry without data, for as long as the instance has a kept sample.
@@ -20,7 +20,7 @@
 static bool remove_kept(struct apus_dp_history *h, struct apus_dp_instance *i, uint32_t slot)
 {
 	struct apus_dp_instance_cold *c = apus_dp_instance_cold(&h->instances, i);
-	const uint32_t pins = i->pins;
+	const uint32_t refs = i->refs;
 
 	for (uint32_t *link = &c->kept; *link != NONE;) {
 		const uint32_t idx = *link;
@@ -34,7 +34,7 @@ static bool remove_kept(struct apus_dp_history *h, struct apus_dp_instance *i, u
 		*link = h->entries[idx].next;
 		apus_dp_history_remove(h, idx);
 	}
-	return i->pins != pins;
+	return i->refs != refs;
 }
 
 void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
@@ -44,7 +44,7 @@ void apus_dp_last_value_forget(struct apus_dp_inbox *inbox, struct apus_dp_insta
 }
 
 /* Restores the value of an instance after a writer has given up its own. Disposes that hide no sample
- * go, because they would pin a disposed instance for good. */
+ * go, because they would keep a disposed instance for good. */
 static void fall_back(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, struct apus_mono now)
 {
 	struct apus_dp_history *h = &inbox->history;

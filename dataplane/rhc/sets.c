@@ -2,7 +2,7 @@
 /*
  * Coherent sets (DDS 1.4 §2.2.3.6, RTPS 2.5 §8.7.5). A sample of a set passes admission when it
  * arrives and is then withheld: its entry stands in the set's own list, counts against max_samples
- * and pins its instance. The sample becomes visible with the rest of its set, or never.
+ * and has a reference to its instance. The sample becomes visible with the rest of its set, or never.
  *
  * A writer has one open set at a time. The set ends with a marker, or with any change that is not
  * in it. At group scope it then waits for the publisher's other writers (reader/group.h). A set is
@@ -65,7 +65,7 @@ static bool release_first(struct apus_dp_inbox *inbox, struct apus_dp_set *set,
 {
 	struct apus_dp_history *h = &inbox->history;
 	const struct apus_dp_sample e = h->entries[set->head];
-	/* The entry pins its instance. */
+	/* The entry has a reference to its instance. */
 	struct apus_dp_instance *i = apus_dp_inbox_current(inbox, apus_dp_history_instance(h, &e));
 	const bool is_late = is_displaced(inbox, i, e.record.match_slot);
 

@@ -15,7 +15,7 @@
 /* So many tests of whether an event concerns an instance count as one step of a slice. */
 #define TESTS_PER_STEP 16
 
-/* An instance that a loan pins keeps its place, and gives it up to the next new key after that. */
+/* An instance that a loan refers to keeps its place, and gives it up to the next new key after that. */
 static void forget_if_unwatched(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 				struct apus_mono at)
 {
@@ -59,7 +59,7 @@ static void apply(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 static bool concerns(const struct apus_dp_instances *t, const struct apus_dp_instance *i,
 		     const struct apus_dp_event *event)
 {
-	return event->kind != APUS_DP_EVENT_DEPARTURE || i->pins || i->owner == event->slot ||
+	return event->kind != APUS_DP_EVENT_DEPARTURE || i->refs || i->owner == event->slot ||
 	       (i->writers && apus_dp_instances_is_registered(t, i, event->slot));
 }
 

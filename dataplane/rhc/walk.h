@@ -125,16 +125,16 @@ static APUS_ALWAYS_INLINE uint32_t apus_dp_walk_next(struct apus_dp_history *h,
 }
 
 /** A loan keeps its instance from being evicted. */
-static inline void apus_dp_history_pin(struct apus_dp_history *h, struct apus_dp_instance *i)
+static inline void apus_dp_history_ref(struct apus_dp_history *h, struct apus_dp_instance *i)
 {
 	h->loan_count++;
-	i->pins++;
+	i->refs++;
 }
 
-static inline void apus_dp_history_unpin(struct apus_dp_history *h, struct apus_dp_instance *i)
+static inline void apus_dp_history_unref(struct apus_dp_history *h, struct apus_dp_instance *i)
 {
 	h->loan_count--;
-	if (--i->pins == 0)
+	if (--i->refs == 0)
 		apus_dp_instances_settle(&h->instances, i);
 }
 
@@ -143,14 +143,14 @@ static inline uint32_t apus_dp_generation(struct apus_dp_generations g)
 	return g.disposed + g.no_writers;
 }
 
-/** Lends an entry that the walk has returned; apus_dp_history_unpin() ends the loan. A take frees
+/** Lends an entry that the walk has returned; apus_dp_history_unref() ends the loan. A take frees
  *  the entry, and the caller inherits its slot. Returns false if all ranks are 0 and nothing is left to finish. */
 static APUS_ALWAYS_INLINE bool apus_dp_walk_lend(struct apus_dp_history *h, struct apus_dp_walk *w,
 						 struct apus_dp_instance *i, uint32_t idx)
 {
 	struct apus_dp_sample *e = &h->entries[idx];
 
-	apus_dp_history_pin(h, i);
+	apus_dp_history_ref(h, i);
 	if (w->take) {
 		if (w->all == idx)
 			w->all = e->next;

@@ -231,7 +231,7 @@ int apus_dp_cache_share(struct apus_dp_cache *cache, struct apus_dp_cache *spare
 	return 0;
 }
 
-/* Free slots keep their small buffers, which would pin every chunk. The first keeps its own. */
+/* Free slots keep their small buffers, which would keep every chunk. The first keeps its own. */
 void apus_dp_cache_trim(struct apus_dp_cache *cache)
 {
 	if (!cache->pool.chunks && !cache->private_pool)

@@ -76,7 +76,7 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 
 		if (!s->host.shm)
 			continue;
-		s->host.shm->refused_at = 0; /* it may have unpinned a slot */
+		s->host.shm->refused_at = 0; /* it may have released a slot */
 		if (s->host.behind)
 			apus_dp_writer_catch_up(w, s, now);
 		(void)apus_shm_log_refresh(&s->host.shm->log->records, &s->host.shm->member);

@@ -60,11 +60,11 @@ static void destroy(struct handle *h)
 
 static struct handle *child_of(PyObject *participant, int kind, struct node *node)
 {
-	struct handle *parent = pin(participant, PARTICIPANT);
+	struct handle *parent = acquire(participant, PARTICIPANT);
 	struct handle *h = parent ? handle_create(kind, parent, node) : NULL;
 
 	if (parent)
-		unpin(parent);
+		release(parent);
 	if (h)
 		h->destroy = destroy;
 	return h;
@@ -231,13 +231,13 @@ static PyObject *set_qos(PyObject *Py_UNUSED(module), PyObject *arguments)
 	int rc;
 
 	if (!PyArg_ParseTuple(arguments, "OsO", &handle, &topic, &words) ||
-	    !(h = pin(handle, WRITER | READER)))
+	    !(h = acquire(handle, WRITER | READER)))
 		return NULL;
 	if (!parse_qos(h, topic, words, &qos))
-		return unpinned(h, NULL);
+		return released(h, NULL);
 	WITHOUT_GIL(rc = h->kind == WRITER ? apus_writer_set_qos(h->entity, &qos.qos, NULL)
 					   : apus_reader_set_qos(h->entity, &qos.qos, NULL));
-	return unpinned(h, result_of(rc));
+	return released(h, result_of(rc));
 }
 
 static int64_t select_by(struct apus_reader *r, const char *how, const char *expression,
@@ -261,9 +261,9 @@ static PyObject *select_samples(PyObject *Py_UNUSED(module), PyObject *arguments
 	int64_t rc;
 
 	if (PyArg_ParseTuple(arguments, "OsO&|z", &handle, &how, as_texts, &texts, &expression) &&
-	    (h = pin(handle, READER))) {
+	    (h = acquire(handle, READER))) {
 		WITHOUT_GIL(rc = select_by(h->entity, how, expression, texts));
-		result = unpinned(h, result_of(rc));
+		result = released(h, result_of(rc));
 	}
 	free(texts.at);
 	return result;
@@ -271,7 +271,7 @@ static PyObject *select_samples(PyObject *Py_UNUSED(module), PyObject *arguments
 
 static PyObject *position(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, READER);
+	struct handle *h = acquire(handle, READER);
 	PyObject *result;
 	size_t bytes;
 	char *text;
@@ -285,7 +285,7 @@ static PyObject *position(PyObject *Py_UNUSED(module), PyObject *handle)
 	rc = text ? apus_reader_position(h->entity, text, bytes) : APUS_ENOMEM;
 	result = rc < 0 ? raise_error(rc, NULL) : text_of(text);
 	free(text);
-	return unpinned(h, result);
+	return released(h, result);
 }
 
 static PyObject *ros_qos(PyObject *Py_UNUSED(module), PyObject *arguments)

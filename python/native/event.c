@@ -52,11 +52,11 @@ static PyObject *open_event(PyObject *Py_UNUSED(module), PyObject *arguments)
 	struct event *e;
 
 	if (!PyArg_ParseTuple(arguments, "Oi", &endpoint, &source) ||
-	    !(parent = pin(endpoint, source == PROGRESS ? WRITER | READER : READER)))
+	    !(parent = acquire(endpoint, source == PROGRESS ? WRITER | READER : READER)))
 		return NULL;
 	h = handle_create(EVENT, parent, NULL);
 	if (!h)
-		return unpinned(parent, NULL);
+		return released(parent, NULL);
 	h->destroy = destroy;
 	h->entity = e = calloc(1, sizeof(*e));
 	if (e && source != PROGRESS)
@@ -65,23 +65,23 @@ static PyObject *open_event(PyObject *Py_UNUSED(module), PyObject *arguments)
 		rc = apus_writer_notifier_create(parent->entity, &e->notifier);
 	else if (e)
 		rc = apus_reader_notifier_create(parent->entity, &e->notifier);
-	return unpinned(parent, handle_finish(h, rc, NULL));
+	return released(parent, handle_finish(h, rc, NULL));
 }
 
 static PyObject *arm_event(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, EVENT);
+	struct handle *h = acquire(handle, EVENT);
 	const struct event *e;
 
 	if (!h)
 		return NULL;
 	e = h->entity;
-	return unpinned(h, result_of(e->notifier ? apus_notifier_arm(e->notifier) : INT64_MAX));
+	return released(h, result_of(e->notifier ? apus_notifier_arm(e->notifier) : INT64_MAX));
 }
 
 static PyObject *reset_event(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, EVENT);
+	struct handle *h = acquire(handle, EVENT);
 	struct event *e;
 
 	if (!h)
@@ -96,7 +96,7 @@ static PyObject *reset_event(PyObject *Py_UNUSED(module), PyObject *handle)
 					      &(struct apus_lost_status){0});
 		(void)apus_waitset_wait(e->waitset, NULL, 0, 0);
 	}
-	return unpinned(h, Py_NewRef(Py_None));
+	return released(h, Py_NewRef(Py_None));
 }
 
 static int fd_of(const struct handle *h)
@@ -113,15 +113,15 @@ static int fd_of(const struct handle *h)
 /* Returns a duplicate, which stays valid if another thread closes the entity. */
 static PyObject *open_fd(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, PARTICIPANT | READER | EVENT | EVENT_QUEUE);
+	struct handle *h = acquire(handle, PARTICIPANT | READER | EVENT | EVENT_QUEUE);
 	int fd;
 
 	if (!h)
 		return NULL;
 	fd = fd_of(h);
 	if (fd >= 0 && (fd = fcntl(fd, F_DUPFD_CLOEXEC, 0)) < 0)
-		return unpinned(h, PyErr_SetFromErrno(PyExc_OSError));
-	return unpinned(h, result_of(fd));
+		return released(h, PyErr_SetFromErrno(PyExc_OSError));
+	return released(h, result_of(fd));
 }
 
 PyMethodDef event_functions[] = {

@@ -12,17 +12,17 @@ static void destroy(struct handle *h)
 
 static PyObject *create(PyObject *Py_UNUSED(module), PyObject *participant)
 {
-	struct handle *parent = pin(participant, PARTICIPANT);
+	struct handle *parent = acquire(participant, PARTICIPANT);
 	struct handle *h = parent ? handle_create(EVENT_QUEUE, parent, nullptr) : nullptr;
 	struct apus_event_queue *queue = nullptr;
 	int rc;
 
 	if (!h)
-		return parent ? unpinned(parent, nullptr) : nullptr;
+		return parent ? released(parent, nullptr) : nullptr;
 	WITHOUT_GIL(rc = apus_event_queue_create(parent->entity, &queue));
 	h->entity = queue;
 	h->destroy = destroy;
-	return unpinned(parent, handle_finish(h, rc, nullptr));
+	return released(parent, handle_finish(h, rc, nullptr));
 }
 
 static struct handle *handle_of(PyObject *source)
@@ -49,13 +49,13 @@ static PyObject *add(PyObject *Py_UNUSED(module), PyObject *arguments)
 	int rc;
 
 	if (!PyArg_ParseTuple(arguments, "OO!", &handle, &PyTuple_Type, &source) ||
-	    !handle_of(source) || !(h = pin(handle, EVENT_QUEUE)))
+	    !handle_of(source) || !(h = acquire(handle, EVENT_QUEUE)))
 		return nullptr;
-	if (!(reader = pin((PyObject *)handle_of(source), READER | WRITER)))
-		return unpinned(h, nullptr);
+	if (!(reader = acquire((PyObject *)handle_of(source), READER | WRITER)))
+		return released(h, nullptr);
 	/* The GIL keeps takes of the reader away. */
 	rc = add_endpoint(h->entity, reader, source);
-	return unpinned(h, unpinned(reader, result_of(rc)));
+	return released(h, released(reader, result_of(rc)));
 }
 
 /* A closed entity can still have events while a call uses it. */
@@ -106,7 +106,7 @@ static PyObject *take(PyObject *Py_UNUSED(module), PyObject *arguments)
 	int count;
 
 	if (!PyArg_ParseTuple(arguments, "OO!", &handle, &PyTuple_Type, &kinds) ||
-	    !(h = pin_source(handle, EVENT_QUEUE)))
+	    !(h = acquire_source(handle, EVENT_QUEUE)))
 		return nullptr;
 	count = apus_event_queue_take(h->entity, &events);
 	list = count < 0 ? raise_error(count, nullptr) : PyList_New(0);
@@ -124,7 +124,7 @@ static PyObject *take(PyObject *Py_UNUSED(module), PyObject *arguments)
 			else
 				Py_CLEAR(list);
 		}
-	return unpinned(h, list);
+	return released(h, list);
 }
 
 static PyObject *wait_for(PyObject *Py_UNUSED(module), PyObject *arguments)
@@ -135,10 +135,10 @@ static PyObject *wait_for(PyObject *Py_UNUSED(module), PyObject *arguments)
 	int rc;
 
 	if (!PyArg_ParseTuple(arguments, "OL", &handle, &timeout_ns) ||
-	    !(h = pin(handle, EVENT_QUEUE)))
+	    !(h = acquire(handle, EVENT_QUEUE)))
 		return nullptr;
 	WITHOUT_GIL(rc = apus_event_queue_wait(h->entity, timeout_ns));
-	return unpinned(h, result_of(rc == APUS_ETIMEDOUT ? 0 : rc));
+	return released(h, result_of(rc == APUS_ETIMEDOUT ? 0 : rc));
 }
 
 PyMethodDef event_queue_functions[] = {

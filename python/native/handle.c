@@ -22,7 +22,7 @@ struct handle *handle_create(int kind, struct handle *parent, struct node *node)
 	h->node = (struct node *)Py_XNewRef((PyObject *)node);
 	h->parent = (struct handle *)Py_XNewRef((PyObject *)parent);
 	if (parent)
-		parent->pins++;
+		parent->use_count++;
 	h->nodes = parent ? Py_NewRef(parent->nodes) : PySet_New(NULL);
 	if (h->nodes && (!node || PySet_Add(h->nodes, (PyObject *)node) == 0))
 		return h;
@@ -73,7 +73,7 @@ static void delete_entity(struct handle *h)
 	h->entity = h->batch = NULL;
 	h->parent = NULL;
 	if (parent)
-		unpin(parent);
+		release(parent);
 	Py_XDECREF((PyObject *)parent);
 }
 
@@ -83,7 +83,7 @@ static bool is_closed(const struct handle *h)
 	return h->is_closed || (h->parent && is_closed(h->parent));
 }
 
-struct handle *pin(PyObject *object, int kinds)
+struct handle *acquire(PyObject *object, int kinds)
 {
 	struct handle *h = (struct handle *)object;
 
@@ -96,21 +96,21 @@ struct handle *pin(PyObject *object, int kinds)
 	} else if (is_closed(h)) {
 		raise_error(APUS_ECLOSED, "the entity or its participant is closed");
 	} else {
-		h->pins++;
+		h->use_count++;
 		return h;
 	}
 	return NULL;
 }
 
-void unpin(struct handle *h)
+void release(struct handle *h)
 {
-	if (--h->pins == 0 && h->is_closed)
+	if (--h->use_count == 0 && h->is_closed)
 		delete_entity(h);
 }
 
-PyObject *unpinned(struct handle *h, PyObject *result)
+PyObject *released(struct handle *h, PyObject *result)
 {
-	unpin(h);
+	release(h);
 	return result;
 }
 
@@ -134,7 +134,7 @@ static void close_handle(struct handle *h, bool may_raise)
 		return;
 	h->is_closed = true;
 	/* A view may keep the reader for a long time, and its writers must not wait for it. */
-	if (h->pins++ && h->kind == READER)
+	if (h->use_count++ && h->kind == READER)
 		WITHOUT_GIL((void)apus_reader_set_never_block(h->entity, true));
 	if (may_raise && h->kind == WRITER && h->destroy)
 		linger(h);
@@ -142,7 +142,7 @@ static void close_handle(struct handle *h, bool may_raise)
 	/* A view also delays the deletion of a writer, and thus its wait for acknowledgements. */
 	if (h->loan_count && h->kind == WRITER)
 		WITHOUT_GIL((void)apus_writer_wait_acked(h->entity, LINGER_NS));
-	unpin(h);
+	release(h);
 	PyErr_Restore(error[0], error[1], error[2]);
 }
 
@@ -158,9 +158,9 @@ static PyObject *begin_close_method(PyObject *self, PyObject *Py_UNUSED(argument
 	struct handle *h = (struct handle *)self;
 
 	if (h->kind == WRITER && h->destroy && !h->is_closed) {
-		h->pins++;
+		h->use_count++;
 		WITHOUT_GIL((void)apus_writer_linger(h->entity, 0));
-		unpin(h);
+		release(h);
 	}
 	return Py_NewRef(Py_None);
 }

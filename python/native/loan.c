@@ -23,7 +23,7 @@ struct loan *loan_create(struct handle *endpoint, PyObject *owner)
 		return NULL;
 	loan->endpoint = (struct handle *)Py_NewRef((PyObject *)endpoint);
 	loan->owner = Py_XNewRef(owner);
-	endpoint->pins++;
+	endpoint->use_count++;
 	endpoint->loan_count++;
 	LIST_INSERT_HEAD(&loans, loan, link);
 	return loan;
@@ -201,12 +201,12 @@ static PyObject *loan_fields(PyObject *Py_UNUSED(module), PyObject *arguments)
 
 	if (!PyArg_ParseTuple(arguments, "OOw*", &handle, &sample, &parts))
 		return NULL;
-	if ((h = pin(handle, WRITER))) {
+	if ((h = acquire(handle, WRITER))) {
 		struct loan *loan = loan_create(h, NULL);
 
 		result = loan ? lend(loan, sample, &parts) : NULL;
 		Py_XDECREF((PyObject *)loan);
-		unpin(h);
+		release(h);
 	}
 	PyBuffer_Release(&parts);
 	return result;
@@ -232,7 +232,7 @@ static void end_loan(struct loan *loan)
 		(void)apus_discard_loan(h->entity, loan->value);
 	free(loan->own_value);
 	h->loan_count--;
-	unpin(h);
+	release(h);
 	Py_DECREF((PyObject *)h);
 	Py_XDECREF(loan->owner);
 	free_object(loan);

@@ -4,7 +4,7 @@
  * python/apus/_native.pyi gives the signatures.
  *
  * The GIL guards all state. Almost any call into Python can run other code, which may close a handle or
- * take from the same reader. So a function pins the handles that it uses, and keeps its scratch memory to
+ * take from the same reader. So a function acquires the handles that it uses, and keeps its scratch memory to
  * itself. No Python code runs under a lock of the library, or on any of its threads but the log thread.
  */
 #ifndef APUS_PYTHON_NATIVE_H
@@ -156,7 +156,7 @@ struct loan {
 	LIST_ENTRY(loan) link;
 };
 
-/** loan.c: an empty loan, which pins its endpoint. Runs no Python code. */
+/** loan.c: an empty loan, which acquires its endpoint. Runs no Python code. */
 struct loan *loan_create(struct handle *endpoint, PyObject *owner);
 
 /** The member of a union that its discriminator selects, or NULL. */
@@ -187,7 +187,7 @@ enum handle_kind {
 	EVENT_QUEUE = 128
 };
 
-/** An entity of the library. It is deleted once it is closed and no call, child or loan pins it. */
+/** An entity of the library. It is deleted once it is closed and no call, child or loan uses it. */
 struct handle {
 	PyObject ob_base;
 	int kind;
@@ -196,7 +196,7 @@ struct handle {
 		struct handle *); /* runs without the GIL; NULL: the parent owns the entity */
 	struct handle *parent;
 	struct node *node;
-	Py_ssize_t pins, loan_count;
+	Py_ssize_t use_count, loan_count;
 	unsigned fork_count;
 	bool is_closed;
 	bool is_interrupted;           /* its close() was, so its deletion is brief */
@@ -210,15 +210,15 @@ struct handle {
 
 extern PyType_Spec handle_spec;
 void handle_after_fork(void);
-/** Makes a handle without an entity. The caller has pinned the parent, if there is one. */
+/** Makes a handle without an entity. The caller has acquired the parent, if there is one. */
 struct handle *handle_create(int kind, struct handle *parent, struct node *node);
 /** Returns the handle, or releases it and raises `result` if that is an error. */
 PyObject *handle_finish(struct handle *h, int result, const char *text);
 /** Returns the open handle of one of the `kinds`, or NULL with an exception. */
-struct handle *pin(PyObject *object, int kinds);
-void unpin(struct handle *h);
-/** Unpins the handle and passes the result on. */
-PyObject *unpinned(struct handle *h, PyObject *result);
+struct handle *acquire(PyObject *object, int kinds);
+void release(struct handle *h);
+/** Releases the handle and passes the result on. */
+PyObject *released(struct handle *h, PyObject *result);
 
 /* ---- the calls ---- */
 
@@ -236,8 +236,8 @@ extern PyType_Spec loan_spec;
 extern PyMethodDef participant_functions[], endpoint_functions[], status_functions[],
 	take_functions[], write_functions[], recording_functions[], event_functions[],
 	event_queue_functions[], loan_functions[], process_functions[];
-/** take.c: pins a handle, or raises the exception that an earlier take has postponed. */
-struct handle *pin_source(PyObject *handle, int kinds);
+/** take.c: acquires a handle, or raises the exception that an earlier take has postponed. */
+struct handle *acquire_source(PyObject *handle, int kinds);
 /** take.c: keeps the present exception for the next take if this one has `count` > 0 results. Returns false if it stays raised. */
 bool postpone_error(struct handle *h, size_t count);
 /** take.c: the next sample with data; NULL without an exception if there is none now. */

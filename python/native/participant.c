@@ -150,18 +150,18 @@ static PyObject *listing(PyObject *Py_UNUSED(module), PyObject *arguments)
 	int rc;
 
 	if (!PyArg_ParseTuple(arguments, "Os", &handle, &what) ||
-	    !(h = pin(handle, PARTICIPANT | WRITER | READER)))
+	    !(h = acquire(handle, PARTICIPANT | WRITER | READER)))
 		return NULL;
 	out = open_memstream(&text, &bytes);
 	if (!out)
-		return unpinned(h, PyErr_NoMemory());
+		return released(h, PyErr_NoMemory());
 	WITHOUT_GIL(rc = visit(h, what, out));
 	if (fclose(out) != 0)
 		rc = APUS_ENOMEM;
 	result = rc < 0 ? raise_error(rc, NULL)
 			: PyUnicode_DecodeUTF8(text, (Py_ssize_t)bytes, "surrogateescape");
 	free(text);
-	return unpinned(h, result);
+	return released(h, result);
 }
 
 static PyObject *fetch_type(PyObject *Py_UNUSED(module), PyObject *arguments)
@@ -174,13 +174,13 @@ static PyObject *fetch_type(PyObject *Py_UNUSED(module), PyObject *arguments)
 	int rc = APUS_EINVAL;
 
 	if (!PyArg_ParseTuple(arguments, "Oy#O", &handle, &guid, &bytes, &make) ||
-	    !(h = pin(handle, PARTICIPANT)))
+	    !(h = acquire(handle, PARTICIPANT)))
 		return NULL;
 	if (bytes == sizeof(*guid))
 		WITHOUT_GIL(rc = apus_type_fetch(h->entity, guid, SLICE_NS, &type));
 	model = rc == 0 ? import_type(type, make) : raise_error(rc, NULL);
 	apus_type_free(type);
-	return unpinned(h, model);
+	return released(h, model);
 }
 
 /* Returns the policy in which a writer and a reader differ, and a sentence about their types; or None. */
@@ -194,7 +194,7 @@ static PyObject *mismatch(PyObject *Py_UNUSED(module), PyObject *arguments)
 	Py_ssize_t bytes;
 
 	if (!PyArg_ParseTuple(arguments, "Oy#", &handle, &pair, &bytes) ||
-	    !(h = pin(handle, PARTICIPANT)))
+	    !(h = acquire(handle, PARTICIPANT)))
 		return NULL;
 	if (bytes == 2 * sizeof(*pair))
 		WITHOUT_GIL(rc = apus_pair_mismatch(h->entity, pair, pair + 1, why, sizeof(why)));
@@ -205,8 +205,8 @@ static PyObject *mismatch(PyObject *Py_UNUSED(module), PyObject *arguments)
 				 "the peer has not sent its version of the type yet");
 	}
 	if (rc == 0 || rc == APUS_ENOENT)
-		return unpinned(h, Py_NewRef(Py_None));
-	return unpinned(h, rc < 0 ? raise_error(rc, NULL)
+		return released(h, Py_NewRef(Py_None));
+	return released(h, rc < 0 ? raise_error(rc, NULL)
 				  : Py_BuildValue("sN", apus_policy_name(rc), text_of(why)));
 }
 

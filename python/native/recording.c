@@ -218,7 +218,7 @@ static PyObject *describe_recording(PyObject *Py_UNUSED(module), PyObject *argum
 	int is_exact;
 
 	if (!PyArg_ParseTuple(arguments, "OpO", &handle, &is_exact, &make) ||
-	    !(h = pin(handle, RECORDING)))
+	    !(h = acquire(handle, RECORDING)))
 		return NULL;
 	s = h->entity;
 	if ((is_exact || has_durable_track(&s->recording)) && s->recording.copies.is_possible)
@@ -227,26 +227,26 @@ static PyObject *describe_recording(PyObject *Py_UNUSED(module), PyObject *argum
 	for (const struct track *t = s->recording.tracks; tracks && t; t = t->next)
 		if (t->user && !append_new(tracks, describe_track(s, t, make)))
 			Py_CLEAR(tracks);
-	return unpinned(h, tracks);
+	return released(h, tracks);
 }
 
 static PyObject *recording_files(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, RECORDING);
+	struct handle *h = acquire(handle, RECORDING);
 	const struct recording *r = h ? &((struct source *)h->entity)->recording : NULL;
 	PyObject *files = h ? PyList_New(0) : NULL;
 
 	for (size_t i = 0; files && i < r->part_count; i++)
 		if (!append_new(files, PyBytes_FromString(r->parts[i]->path)))
 			Py_CLEAR(files);
-	return h ? unpinned(h, files) : NULL;
+	return h ? released(h, files) : NULL;
 }
 
 static PyObject *recording_complaints(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, RECORDING);
+	struct handle *h = acquire(handle, RECORDING);
 
-	return h ? unpinned(h, text_of(complaints_of(h->entity))) : NULL;
+	return h ? released(h, text_of(complaints_of(h->entity))) : NULL;
 }
 
 PyMethodDef recording_functions[] = {

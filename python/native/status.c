@@ -81,17 +81,17 @@ static PyObject *call(PyObject *Py_UNUSED(module), PyObject *arguments)
 	int64_t result;
 
 	if (!PyArg_ParseTuple(arguments, "Os|LIY", &handle, &name, &value, &count, &memory) ||
-	    !(h = pin(handle, WRITER | READER | REQUESTER)))
+	    !(h = acquire(handle, WRITER | READER | REQUESTER)))
 		return NULL;
 	if (memory && PyByteArray_Size(memory) == sizeof(*state))
 		state = (void *)PyByteArray_AsString(memory);
 	WITHOUT_GIL(result = call_entity(h, name, value, count, state));
-	return unpinned(h, result_of(result));
+	return released(h, result_of(result));
 }
 
 static PyObject *guid(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, PARTICIPANT | WRITER | READER);
+	struct handle *h = acquire(handle, PARTICIPANT | WRITER | READER);
 	struct apus_guid id;
 
 	if (!h)
@@ -99,15 +99,15 @@ static PyObject *guid(PyObject *Py_UNUSED(module), PyObject *handle)
 	id = h->kind == WRITER   ? apus_writer_guid(h->entity)
 	     : h->kind == READER ? apus_reader_guid(h->entity)
 				 : apus_participant_guid(h->entity);
-	return unpinned(h, PyBytes_FromStringAndSize((const char *)&id, sizeof(id)));
+	return released(h, PyBytes_FromStringAndSize((const char *)&id, sizeof(id)));
 }
 
 /* ---- statuses ---- */
 
-/* The fields of Status in _entity.py. A status of a pinned entity cannot fail. */
+/* The fields of Status in _entity.py. A status of an acquired entity cannot fail. */
 static PyObject *status(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, WRITER | READER);
+	struct handle *h = acquire(handle, WRITER | READER);
 	struct apus_matched_status matched = {0};
 	struct apus_incompatible_status incompatible = {0};
 	struct apus_inconsistent_status inconsistent = {0};
@@ -134,7 +134,7 @@ static PyObject *status(PyObject *Py_UNUSED(module), PyObject *handle)
 		apus_reader_lost_status(h->entity, NULL, &lost);
 		apus_reader_rejected_status(h->entity, NULL, &rejected);
 	}
-	return unpinned(
+	return released(
 		h, Py_BuildValue(
 			   "IkkzkkkIIkk", matched.current, matched.total, incompatible.total,
 			   incompatible.total ? apus_policy_name(incompatible.last_policy) : NULL,
@@ -215,15 +215,15 @@ static PyObject *listen_to(PyObject *Py_UNUSED(module), PyObject *arguments)
 	int wants_data, rc;
 
 	if (!PyArg_ParseTuple(arguments, "Op", &handle, &wants_data) ||
-	    !(h = pin(handle, WRITER | READER)))
+	    !(h = acquire(handle, WRITER | READER)))
 		return NULL;
 	WITHOUT_GIL(rc = set_listener(h, wants_data));
-	return unpinned(h, result_of(rc));
+	return released(h, result_of(rc));
 }
 
 static PyObject *dispatch(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, PARTICIPANT);
+	struct handle *h = acquire(handle, PARTICIPANT);
 	PyObject *list;
 
 	if (!h)
@@ -233,7 +233,7 @@ static PyObject *dispatch(PyObject *Py_UNUSED(module), PyObject *handle)
 		(void)apus_participant_dispatch(h->entity);
 	if (PyErr_Occurred())
 		Py_CLEAR(list);
-	return unpinned(h, list);
+	return released(h, list);
 }
 
 PyMethodDef status_functions[] = {

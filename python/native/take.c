@@ -159,23 +159,23 @@ bool postpone_error(struct handle *h, size_t count)
 	return true;
 }
 
-struct handle *pin_source(PyObject *handle, int kinds)
+struct handle *acquire_source(PyObject *handle, int kinds)
 {
-	struct handle *h = pin(handle, kinds);
+	struct handle *h = acquire(handle, kinds);
 
 	if (!h || !h->postponed)
 		return h;
 	PyErr_SetObject((PyObject *)Py_TYPE(h->postponed), h->postponed);
 	Py_CLEAR(h->postponed);
-	unpin(h);
+	release(h);
 	return NULL;
 }
 
 PyObject *take_one(PyObject *handle)
 {
-	struct handle *h = pin_source(handle, SOURCES);
+	struct handle *h = acquire_source(handle, SOURCES);
 
-	return h ? unpinned(h, next_object(h, 1, false)) : NULL;
+	return h ? released(h, next_object(h, 1, false)) : NULL;
 }
 
 static PyObject *take(PyObject *Py_UNUSED(module), PyObject *arguments)
@@ -186,7 +186,7 @@ static PyObject *take(PyObject *Py_UNUSED(module), PyObject *arguments)
 	int has_info;
 
 	if (!PyArg_ParseTuple(arguments, "Onp", &handle, &max, &has_info) ||
-	    !(h = pin_source(handle, SOURCES)))
+	    !(h = acquire_source(handle, SOURCES)))
 		return NULL;
 	list = PyList_New(0);
 	while (list && count < max &&
@@ -194,7 +194,7 @@ static PyObject *take(PyObject *Py_UNUSED(module), PyObject *arguments)
 		count++;
 	if (!postpone_error(h, (size_t)count))
 		Py_CLEAR(list);
-	return unpinned(h, list);
+	return released(h, list);
 }
 
 /* A sample that cannot be converted costs no other: the next take raises its exception. */
@@ -229,7 +229,7 @@ static PyObject *access_selected(PyObject *Py_UNUSED(module), PyObject *argument
 	if (!PyArg_ParseTuple(arguments, "OppI(bbb)Kb", &handle, &is_take, &is_first, &max,
 			      &select.instance_states, &select.sample_states, &select.view_states,
 			      &instance, &select.next_instance) ||
-	    !(h = is_first ? pin_source(handle, READER) : pin(handle, READER)))
+	    !(h = is_first ? acquire_source(handle, READER) : acquire(handle, READER)))
 		return NULL;
 	select.instance = instance;
 	samples = malloc(max * sizeof(*samples));
@@ -241,7 +241,7 @@ static PyObject *access_selected(PyObject *Py_UNUSED(module), PyObject *argument
 	if (count > 0)
 		(void)apus_return(h->entity, samples, (uint32_t)count);
 	free(samples);
-	return unpinned(h, Py_BuildValue("KN", instance, list));
+	return released(h, Py_BuildValue("KN", instance, list));
 }
 
 static PyObject *lookup_instance(PyObject *Py_UNUSED(module), PyObject *arguments)
@@ -251,20 +251,20 @@ static PyObject *lookup_instance(PyObject *Py_UNUSED(module), PyObject *argument
 	struct handle *h;
 	struct scratch s;
 
-	if (!PyArg_ParseTuple(arguments, "OO", &handle, &object) || !(h = pin(handle, READER)))
+	if (!PyArg_ParseTuple(arguments, "OO", &handle, &object) || !(h = acquire(handle, READER)))
 		return NULL;
 	scratch_init(&s);
 	value = key_from_python(&h->node->type, object, &s);
 	if (value)
 		result = PyLong_FromUnsignedLongLong(apus_reader_lookup_instance(h->entity, value));
 	scratch_fini(&s);
-	return unpinned(h, result);
+	return released(h, result);
 }
 
 /* Returns the number of a request that has ended, its code, and the payload of its reply. */
 static PyObject *take_reply(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, REQUESTER);
+	struct handle *h = acquire(handle, REQUESTER);
 	struct apus_request_result result;
 	struct apus_sample sample;
 	PyObject *payload;
@@ -274,17 +274,17 @@ static PyObject *take_reply(PyObject *Py_UNUSED(module), PyObject *handle)
 		return NULL;
 	rc = apus_requester_next_sample(h->entity, 0, &sample, &result, 0);
 	if (rc < 0)
-		return unpinned(h, rc == APUS_ETIMEDOUT ? Py_NewRef(Py_None) : result_of(rc));
+		return released(h, rc == APUS_ETIMEDOUT ? Py_NewRef(Py_None) : result_of(rc));
 	payload = PyBytes_FromStringAndSize(sample.payload, sample.payload_bytes);
 	if (!result.code)
 		(void)apus_return(apus_requester_reader(h->entity), &sample, 1);
-	return unpinned(h, Py_BuildValue("LiN", (long long)result.seq, result.code, payload));
+	return released(h, Py_BuildValue("LiN", (long long)result.seq, result.code, payload));
 }
 
 /* The GUIDs, one behind the other. */
 static PyObject *repliers(PyObject *Py_UNUSED(module), PyObject *handle)
 {
-	struct handle *h = pin(handle, REQUESTER);
+	struct handle *h = acquire(handle, REQUESTER);
 	struct apus_guid *guids = NULL;
 	PyObject *result;
 	int count, room;
@@ -297,13 +297,13 @@ static PyObject *repliers(PyObject *Py_UNUSED(module), PyObject *handle)
 		room = count;
 		guids = calloc((size_t)room, sizeof(*guids));
 		if (!guids)
-			return unpinned(h, PyErr_NoMemory());
+			return released(h, PyErr_NoMemory());
 	}
 	result = count < 0 ? result_of(count)
 			   : PyBytes_FromStringAndSize((const char *)guids,
 						       count * (Py_ssize_t)sizeof(*guids));
 	free(guids);
-	return unpinned(h, result);
+	return released(h, result);
 }
 
 static PyObject *deserialize(PyObject *Py_UNUSED(module), PyObject *arguments)
@@ -446,8 +446,8 @@ static PyObject *take_rows(PyObject *Py_UNUSED(module), PyObject *arguments)
 
 	if (!PyArg_ParseTuple(arguments, "Ow*w*O!", &handle, &rows, &infos, &PyList_Type, &ended))
 		return NULL;
-	h = pin_source(handle, SOURCES);
-	result = h ? unpinned(h, fill_rows(h, &rows, &infos, ended)) : NULL;
+	h = acquire_source(handle, SOURCES);
+	result = h ? released(h, fill_rows(h, &rows, &infos, ended)) : NULL;
 	PyBuffer_Release(&rows);
 	PyBuffer_Release(&infos);
 	return result;
@@ -461,7 +461,7 @@ static PyObject *take_loan(PyObject *Py_UNUSED(module), PyObject *arguments)
 	struct handle *h;
 
 	if (!PyArg_ParseTuple(arguments, "OO", &handle, &owner) ||
-	    !(h = pin_source(handle, READER)))
+	    !(h = acquire_source(handle, READER)))
 		return NULL;
 	while (!object && !PyErr_Occurred() && fill(h, 1) > 0) {
 		struct loan *loan = loan_create(h, owner);
@@ -475,7 +475,7 @@ static PyObject *take_loan(PyObject *Py_UNUSED(module), PyObject *arguments)
 				object_of(h->node, &loan->sample, image_of(h, &loan->sample), loan);
 		Py_DECREF((PyObject *)loan);
 	}
-	return unpinned(h, object || PyErr_Occurred() ? object : Py_NewRef(Py_None));
+	return released(h, object || PyErr_Occurred() ? object : Py_NewRef(Py_None));
 }
 
 PyMethodDef take_functions[] = {

@@ -52,10 +52,10 @@ static PyObject *write_patiently(const struct write *w, size_t bytes, int64_t pa
 	while (result == APUS_EAGAIN || (patience_ns > 0 && would_wait(result))) {
 		const int64_t slice_ns = patience_ns < SLICE_NS ? patience_ns : SLICE_NS;
 
-		if (PyErr_CheckSignals() != 0 || !pin((PyObject *)w->handle, WRITER))
+		if (PyErr_CheckSignals() != 0 || !acquire((PyObject *)w->handle, WRITER))
 			return NULL;
 		WITHOUT_GIL(result = attempt(w, slice_ns));
-		unpin(w->handle);
+		release(w->handle);
 		patience_ns -= slice_ns;
 	}
 	return result_of(result);
@@ -83,14 +83,14 @@ static PyObject *write_sample(PyObject *Py_UNUSED(module), PyObject *const *argu
 		w.kind = (enum apus_change)PyLong_AsLong(arguments[4]);
 	if (arguments[3] != Py_None)
 		w.terms.timeout_ns = w.source_time_ns = PyLong_AsLongLong(arguments[3]);
-	if (PyErr_Occurred() || !(w.handle = pin(arguments[0], WRITER)))
+	if (PyErr_Occurred() || !(w.handle = acquire(arguments[0], WRITER)))
 		return NULL;
 	scratch_init(&s);
 	w.value = (w.kind == APUS_ALIVE ? from_python : key_from_python)(&w.handle->node->type,
 									 arguments[1], &s);
 	result = w.value ? write_patiently(&w, s.borrowed_bytes, patience_ns) : NULL;
 	scratch_fini(&s);
-	return unpinned(w.handle, result);
+	return released(w.handle, result);
 }
 
 /* The arrays of the sample are the only views of the loan. */
@@ -103,7 +103,7 @@ static PyObject *write_loan(PyObject *Py_UNUSED(module), PyObject *arguments)
 	struct scratch s;
 
 	if (!PyArg_ParseTuple(arguments, "O!OL", loan_class, &loan, &sample, &patience_ns) ||
-	    !(w.handle = pin((PyObject *)loan->endpoint, WRITER)))
+	    !(w.handle = acquire((PyObject *)loan->endpoint, WRITER)))
 		return NULL;
 	if (loan->own_value)
 		memset(loan->own_value, 0, w.handle->node->type.size_bytes);
@@ -113,7 +113,7 @@ static PyObject *write_loan(PyObject *Py_UNUSED(module), PyObject *arguments)
 	if (result)
 		loan->value = NULL;
 	scratch_fini(&s);
-	return unpinned(w.handle, result);
+	return released(w.handle, result);
 }
 
 /* Writes some rows from `first` on, and returns how many. */
@@ -127,7 +127,7 @@ static PyObject *write_rows(PyObject *Py_UNUSED(module), PyObject *arguments)
 
 	if (!PyArg_ParseTuple(arguments, "Oy*nL", &handle, &rows, &first, &patience_ns))
 		return NULL;
-	if ((w.handle = pin(handle, WRITER))) {
+	if ((w.handle = acquire(handle, WRITER))) {
 		const Py_ssize_t row_bytes = w.handle->node->type.size_bytes;
 		const Py_ssize_t left = rows.len / row_bytes - first;
 
@@ -137,7 +137,7 @@ static PyObject *write_rows(PyObject *Py_UNUSED(module), PyObject *arguments)
 			raise_error(APUS_EINVAL, "the array does not fit the type");
 		else
 			result = write_patiently(&w, (size_t)(left * row_bytes), patience_ns);
-		unpin(w.handle);
+		release(w.handle);
 	}
 	PyBuffer_Release(&rows);
 	return result;

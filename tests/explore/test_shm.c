@@ -63,7 +63,7 @@ static union {
 } shared;
 static struct apus_shm_seat seat;
 static struct apus_shm_ready ready;
-static apus_shm_word spill_cells[CAPACITY_MAX * APUS_SHM_HEAD_WORDS], pins[1], payload[SLOTS];
+static apus_shm_word spill_cells[CAPACITY_MAX * APUS_SHM_HEAD_WORDS], retained[1], payload[SLOTS];
 
 static void release_slot(void *, uint32_t slot)
 {
@@ -80,7 +80,7 @@ static void introduce(const apus_shm_word *words, uint32_t count)
 
 static void begin(void)
 {
-	const struct apus_shm_seating at = {&seat, spill_cells, pins};
+	const struct apus_shm_seating at = {&seat, spill_cells, retained};
 	struct apus_shm_log_shape shape = {0};
 
 	memset(&run, 0, sizeof(run));
@@ -98,7 +98,7 @@ static void begin(void)
 	introduce(&seat.spill_floor, 1);
 	introduce(&seat.spill_tail, 1);
 	introduce(&seat.revoked, 1);
-	introduce(pins, 1);
+	introduce(retained, 1);
 	for (int i = 0; i < SLOTS; i++)
 		explore_watch(&payload[i]);
 }
@@ -180,15 +180,15 @@ static bool take_one(void)
 		      "a record is torn, foreign, repeated, or lost without a count");
 	explore_check(!scene->is_reliable || !run.reader.lost, "a reliable reader lost a record");
 	if (slot && scene->is_reliable)
-		apus_shm_pin(&run.reader, ticket, true);
-	else if (slot && !apus_shm_try_pin(&run.reader, ticket))
+		apus_shm_retain(&run.reader, ticket, true);
+	else if (slot && !apus_shm_try_retain(&run.reader, ticket))
 		slot = 0;
 	apus_shm_log_advance(&run.reader);
 	apus_shm_log_acknowledge(&run.reader, apus_shm_cursor_word(run.reader.next));
 	if (slot) {
 		explore_check(word_at(&payload[slot - 1]) == desc >> 16,
 			      "another sample's payload");
-		apus_shm_pin(&run.reader, ticket, false);
+		apus_shm_retain(&run.reader, ticket, false);
 	}
 	return true;
 }
@@ -304,9 +304,9 @@ static void test_broken(void **)
 		{OVERFLOWS, "read_spilled", EXPLORE_FENCE},
 		{LENDS, "apus_shm_log_acknowledge", EXPLORE_STORE},
 		{LENDS, "apus_shm_log_refresh", EXPLORE_LOAD},
-		{LENDS, "apus_shm_pin", EXPLORE_STORE},
-		{LENDS, "note_pins", EXPLORE_LOAD},
-		{REVOKES, "apus_shm_try_pin", EXPLORE_FENCE, EXPLORE_acq_rel},
+		{LENDS, "apus_shm_retain", EXPLORE_STORE},
+		{LENDS, "note_retained", EXPLORE_LOAD},
+		{REVOKES, "apus_shm_try_retain", EXPLORE_FENCE, EXPLORE_acq_rel},
 		{REVOKES, "apus_shm_tickets_revoke", EXPLORE_FENCE, EXPLORE_acq_rel},
 		{SLEEPS, "apus_shm_log_arm", EXPLORE_FENCE, EXPLORE_acq_rel},
 		{SLEEPS, "apus_shm_log_disarm", EXPLORE_FENCE, EXPLORE_acq_rel},

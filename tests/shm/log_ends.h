@@ -18,7 +18,7 @@ static const struct apus_shm_log_shape log_shape = {LOG_CELLS - 1, APUS_SHM_CELL
 struct log_page {
 	struct apus_shm_seat seat;
 	struct apus_shm_ready ready;
-	apus_shm_word pins[APUS_SHM_PIN_WORDS(LOG_TICKETS)];
+	apus_shm_word retained[APUS_SHM_RETAINED_WORDS(LOG_TICKETS)];
 	apus_shm_word spill[LOG_CELLS * APUS_SHM_CELL_ALIGN];
 };
 
@@ -46,7 +46,7 @@ static inline struct apus_shm_log_reader log_reader(const void *memory, struct l
 						    int idx)
 {
 	return (struct apus_shm_log_reader){memory, log_shape, .bit = UINT64_C(1) << idx,
-					    .at = {&page->seat, page->spill, page->pins}};
+					    .at = {&page->seat, page->spill, page->retained}};
 }
 
 static inline void log_join(struct log_writer *w, struct log_page *page, int idx, bool is_reliable)
@@ -81,7 +81,7 @@ static inline uint64_t log_put(struct log_writer *w, uint64_t mask, uint64_t num
 	return mask;
 }
 
-/** Takes and acknowledges a record, whose ticket stays pinned. Revoked records count as lost. */
+/** Takes and acknowledges a record, whose ticket stays retained. Revoked records count as lost. */
 static inline bool log_take(struct apus_shm_log_reader *r, struct log_record *out)
 {
 	uint64_t cell[APUS_SHM_CELL_WORDS_MAX];
@@ -89,7 +89,8 @@ static inline bool log_take(struct apus_shm_log_reader *r, struct log_record *ou
 
 	while (!has_it && apus_shm_log_read(r, cell)) {
 		memcpy(out, cell + APUS_SHM_DESC, sizeof(*out));
-		has_it = out->slot == LOG_NO_SLOT || apus_shm_try_pin(r, out->ticket % LOG_TICKETS);
+		has_it = out->slot == LOG_NO_SLOT ||
+			 apus_shm_try_retain(r, out->ticket % LOG_TICKETS);
 		r->lost += !has_it;
 		apus_shm_log_advance(r);
 		apus_shm_log_acknowledge(r, apus_shm_cursor_word(r->next));

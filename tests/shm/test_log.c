@@ -88,7 +88,7 @@ static bool take(int k)
 
 	if (record->slot != LOG_NO_SLOT) {
 		assert_int_equal(f.slots[record->slot], record->number);
-		apus_shm_pin(&f.readers[k], (uint32_t)record->ticket, false);
+		apus_shm_retain(&f.readers[k], (uint32_t)record->ticket, false);
 	}
 	if (!log_take(&f.readers[k], record)) {
 		record->slot = LOG_NO_SLOT;
@@ -138,12 +138,12 @@ static void test_frozen_readers(void **)
 	assert_int_equal(put(0x3f, false), 0x3f);
 }
 
-/* Reader 2 pins everything, which keeps no more than its quota. */
+/* Reader 2 retains everything, which keeps no more than its quota. */
 static void test_quota(void **)
 {
 	struct log_record record;
 
-	f.pages[2].pins[0] = UINT64_MAX;
+	f.pages[2].retained[0] = UINT64_MAX;
 	for (int i = 0; i < 100; i++) {
 		assert_int_equal(put(0x17, true), i < QUOTA ? 0x17 : 0x12);
 		assert_true(take(4));
@@ -187,7 +187,7 @@ static void test_nonsense_stamp(void **)
 
 static void scribble(int k)
 {
-	apus_shm_word *words[] = {&f.pages[k].seat.cursor, f.pages[k].pins,
+	apus_shm_word *words[] = {&f.pages[k].seat.cursor, f.pages[k].retained,
 				  &f.pages[k].spill[rand() % (LOG_CELLS * APUS_SHM_CELL_ALIGN)]};
 
 	*words[rand() % 3] += (uint64_t)(rand() % 3) << 32 | (uint64_t)(rand() % 8);

@@ -81,7 +81,7 @@ static void consume(const void *slots, struct apus_shm_log_reader in)
 		if (d.slot == LOG_NO_SLOT)
 			_exit(0);
 		check_payload(slots, d.slot, d.number);
-		apus_shm_pin(&in, (uint32_t)d.ticket, false);
+		apus_shm_retain(&in, (uint32_t)d.ticket, false);
 	}
 	_exit(5);
 }
@@ -267,7 +267,7 @@ static void kill_the_writer(void)
 			continue;
 		assert_int_equal(d.number, next++);
 		check_payload(pool.segment.base, d.slot, d.number);
-		apus_shm_pin(&in, (uint32_t)d.ticket, false);
+		apus_shm_retain(&in, (uint32_t)d.ticket, false);
 	}
 	assert_false(in.broken);
 	apus_shm_segment_destroy(&r->page);

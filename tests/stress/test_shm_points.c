@@ -274,7 +274,7 @@ static void check_payload(int w, uint64_t slot, uint64_t number)
 static void unpin_oldest(struct from *f, int w)
 {
 	check_payload(w, f->kept[0].slot, f->kept[0].number);
-	apus_shm_pin(&f->log, (uint32_t)f->kept[0].ticket, false);
+	apus_shm_retain(&f->log, (uint32_t)f->kept[0].ticket, false);
 	memmove(f->kept, f->kept + 1, sizeof(f->kept) - sizeof(f->kept[0]));
 	f->kept_count--;
 }

@@ -67,7 +67,7 @@ void apus_event_queue_destroy(struct apus_event_queue *queue)
 	p = queue->participant;
 	apus_ctl_domain_conditions_end(p, &queue->conditions);
 	apus_dp_worker_take_turn(queue->worker);
-	apus_dp_events_unpin(queue);
+	apus_dp_events_release_holds(queue);
 	apus_dp_events_free_orphans(queue);
 	apus_dp_worker_end_turn(queue->worker);
 	pthread_mutex_lock(&p->lock);

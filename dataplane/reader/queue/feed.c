@@ -234,26 +234,26 @@ void apus_dp_source_leave(struct apus_dp_source *source)
 
 /* ---- halves --------------------------------------------------------------------------------- */
 
-void apus_dp_pin_release(const struct apus_dp_pin *pin)
+void apus_dp_hold_release(const struct apus_dp_hold *hold)
 {
-	struct apus_dp_member *m = pin->member;
+	struct apus_dp_member *m = hold->member;
 	struct apus_dp_reader *r = m->reader;
 
-	m->pins--;
-	if (!pin->slot)
+	m->holds--;
+	if (!hold->slot)
 		return;
-	pin->slot->loans--;
-	apus_dp_slot_release(r, pin->slot);
+	hold->slot->loans--;
+	apus_dp_slot_release(r, hold->slot);
 	if (r->loans.has_orphans)
 		apus_dp_slots_copy_orphans(r);
 	if (r->room.any_refused && !m->has_left)
 		apus_dp_source_wake(&m->source);
 }
 
-void apus_dp_events_unpin(struct apus_event_queue *q)
+void apus_dp_events_release_holds(struct apus_event_queue *q)
 {
-	while (q->lent_pin_count)
-		apus_dp_pin_release(&q->lent->pins[--q->lent_pin_count]);
+	while (q->lent_hold_count)
+		apus_dp_hold_release(&q->lent->holds[--q->lent_hold_count]);
 }
 
 int apus_dp_events_swap(struct apus_event_queue *q)
@@ -265,8 +265,8 @@ int apus_dp_events_swap(struct apus_event_queue *q)
 	q->lent = full;
 	q->next = q->filling->events;
 	q->free = q->filling->values;
-	q->lent_pin_count = q->pin_count;
-	q->pin_count = 0;
+	q->lent_hold_count = q->hold_count;
+	q->hold_count = 0;
 	for (struct apus_dp_member *m = q->in_half; m; m = m->next_in_half) {
 		m->half_count = 0;
 		if (APUS_UNLIKELY(m->reader->room.any_refused))

@@ -129,7 +129,7 @@ void apus_dp_member_join(struct apus_dp_member *m, struct apus_mono now)
 void apus_dp_member_leave(struct apus_dp_member *m)
 {
 	struct apus_event_queue *q = m->source.queue;
-	struct apus_dp_pin *pins = q->filling->pins;
+	struct apus_dp_hold *holds = q->filling->holds;
 	uint32_t kept = 0;
 
 	m->has_left = true;
@@ -144,12 +144,12 @@ void apus_dp_member_leave(struct apus_dp_member *m)
 		if (c->slot)
 			apus_dp_slot_release(m->reader, c->slot);
 	}
-	for (uint32_t i = 0; i < q->pin_count; i++)
-		if (pins[i].member == m)
-			apus_dp_pin_release(&pins[i]);
+	for (uint32_t i = 0; i < q->hold_count; i++)
+		if (holds[i].member == m)
+			apus_dp_hold_release(&holds[i]);
 		else
-			pins[kept++] = pins[i];
-	q->pin_count = kept;
+			holds[kept++] = holds[i];
+	q->hold_count = kept;
 	APUS_LIST_REMOVE(q->in_half, m, next_in_half);
 	apus_dp_source_leave(&m->source);
 	m->reader->member = nullptr;
@@ -159,7 +159,7 @@ bool apus_dp_member_retire(struct apus_dp_member *m)
 {
 	struct apus_dp_reader *r = m->reader;
 
-	if (!m->pins) {
+	if (!m->holds) {
 		free_member(m);
 		return false;
 	}

@@ -102,12 +102,12 @@ static void refuse_value(struct apus_dp_queued *c, int64_t rc)
 
 /* ---- events --------------------------------------------------------------------------------- */
 
-static void pin(struct apus_dp_member *m, struct apus_dp_slot *slot)
+static void hold(struct apus_dp_member *m, struct apus_dp_slot *slot)
 {
 	struct apus_event_queue *q = m->source.queue;
 
-	q->filling->pins[q->pin_count++] = (struct apus_dp_pin){m, slot};
-	m->pins++;
+	q->filling->holds[q->hold_count++] = (struct apus_dp_hold){m, slot};
+	m->holds++;
 	if (slot) {
 		slot->holders++;
 		slot->loans++;
@@ -191,7 +191,7 @@ enum outcome { NO_ROOM, EMITTED, EMITTED_LARGE };
 /* Puts the events of a change into the filling half, and releases its slot. */
 static enum outcome emit(struct apus_dp_queued *c, bool may_be_large)
 {
-	/* A change has up to five events, two pins, and a related identity or another detail. */
+	/* A change has up to five events, two holds, and a related identity or another detail. */
 	constexpr size_t spare_bytes = APUS_DP_DETAIL_BYTES;
 	struct apus_dp_member *m = c->member;
 	struct apus_event_queue *q = m->source.queue;
@@ -201,7 +201,7 @@ static enum outcome emit(struct apus_dp_queued *c, bool may_be_large)
 	struct value v = {};
 	bool is_large = false;
 
-	if (apus_dp_events_room(q) < 5 || q->pin_count + 2 > APUS_DP_HALF_EVENTS ||
+	if (apus_dp_events_room(q) < 5 || q->hold_count + 2 > APUS_DP_HALF_EVENTS ||
 	    free_bytes < spare_bytes ||
 	    (is_of_service && m->service->is_early && m->service->is_early(c)))
 		return NO_ROOM;
@@ -215,11 +215,11 @@ static enum outcome emit(struct apus_dp_queued *c, bool may_be_large)
 		if (!v.at)
 			refuse_value(c, v.used_bytes);
 		else if (is_large)
-			pin(m, nullptr);
+			hold(m, nullptr);
 		else
 			q->free += v.used_bytes;
 		if (v.needs_slot)
-			pin(m, c->slot);
+			hold(m, c->slot);
 		if (is_of_service)
 			as = convert(c, v.at);
 		apus_dp_slot_release(m->reader, c->slot);

@@ -103,7 +103,7 @@ struct apus_dp_member {
 	struct apus_dp_reader *reader;
 	const struct apus_dp_service_events *service; /* NULL: an ordinary reader */
 	uint32_t backlog_count;
-	uint32_t pins; /* of the halves, on its slots and on `large` */
+	uint32_t holds; /* of the halves, on its slots and on `large` */
 	struct apus_dp_free_list nodes;
 	struct apus_dp_reader_state *unreported; /* see struct apus_dp_match_events */
 	uint64_t
@@ -119,7 +119,7 @@ struct apus_dp_member {
 };
 
 /** A half holds a slot that a value points into. Without a slot, it holds the member's `large`. */
-struct apus_dp_pin {
+struct apus_dp_hold {
 	struct apus_dp_member *member;
 	struct apus_dp_slot *slot;
 };
@@ -127,7 +127,7 @@ struct apus_dp_pin {
 struct apus_dp_half {
 	alignas(APUS_LINE_BYTES) struct apus_event events[APUS_DP_HALF_EVENTS];
 	alignas(APUS_LINE_BYTES) uint8_t values[APUS_DP_HALF_BYTES];
-	struct apus_dp_pin pins[APUS_DP_HALF_EVENTS];
+	struct apus_dp_hold holds[APUS_DP_HALF_EVENTS];
 };
 
 struct apus_event_queue {
@@ -140,7 +140,7 @@ struct apus_event_queue {
 	struct apus_dp_source *pending;
 	struct apus_udp *port; /* one of its plain UDP ports, or NULL; see worker/plain.h */
 	uint32_t port_count;
-	uint32_t pin_count, lent_pin_count;
+	uint32_t hold_count, lent_hold_count;
 	uint32_t fork_count;
 	bool has_deadlines;         /* it has had a request with one */
 	struct apus_mono tried_at;  /* the latest take; 0: the application waits */
@@ -299,9 +299,9 @@ void apus_dp_member_visit(const struct apus_dp_member *m, apus_dp_untaken_fn *vi
 struct apus_mono apus_dp_events_fetch(struct apus_event_queue *q);
 /** Lets the writers of the logs get ahead if they are at full speed, and if that pays (core/slip.h). */
 void apus_dp_events_slip(struct apus_event_queue *q);
-void apus_dp_pin_release(const struct apus_dp_pin *pin);
-/** Ends the pins of the lent half. */
-void apus_dp_events_unpin(struct apus_event_queue *q);
+void apus_dp_hold_release(const struct apus_dp_hold *hold);
+/** Ends the holds of the lent half. */
+void apus_dp_events_release_holds(struct apus_event_queue *q);
 /** Lends the filling half, which has events, and returns their number. */
 int apus_dp_events_swap(struct apus_event_queue *q);
 /** Removes the expired requests from the `count` events of the lent half. Returns how many are left. */
@@ -335,7 +335,7 @@ void apus_dp_member_join(struct apus_dp_member *m, struct apus_mono now);
 void apus_dp_member_leave(struct apus_dp_member *m);
 /** Follows that. Returns true if the queue takes the reader over, because lent events point into its memory. */
 bool apus_dp_member_retire(struct apus_dp_member *m);
-/** Destroys the readers that the queue has taken over. The lent half has no pins. */
+/** Destroys the readers that the queue has taken over. The lent half has no holds. */
 void apus_dp_events_free_orphans(struct apus_event_queue *q);
 
 #endif

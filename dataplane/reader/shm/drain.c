@@ -252,7 +252,7 @@ static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s, uint64_
 	uint64_t cell[APUS_SHM_CELL_WORDS_MAX];
 	struct apus_dp_lone_run lone;
 	struct apus_dp_marks marks;
-	bool is_in_slot, is_pinned, is_unmapped, is_borrowed = false;
+	bool is_in_slot, is_retained, is_unmapped, is_borrowed = false;
 	uint32_t flags, ticket;
 
 	if (!copy_record(s, cell))
@@ -261,9 +261,9 @@ static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s, uint64_
 		reception->now = apus_dp_found_at(s->reader->worker, reception->now);
 	is_in_slot = cell[APUS_SHM_DESC + 1] & APUS_DP_SHM_IN_SLOT;
 	ticket = (uint32_t)cell[APUS_SHM_DESC + 1] >> APUS_DP_SHM_TICKET_SHIFT;
-	is_pinned = is_in_slot && !s->reliable && ticket < end->ticket_max;
+	is_retained = is_in_slot && !s->reliable && ticket < end->ticket_max;
 	/* The place in a revoked record may be nonsense. */
-	if (is_pinned && !apus_shm_try_pin(&end->log, ticket)) {
+	if (is_retained && !apus_shm_try_retain(&end->log, ticket)) {
 		end->log.lost++;
 		note_hole(s);
 		cell[APUS_SHM_DESC + 1] = APUS_DP_SHM_EMPTY;
@@ -285,8 +285,8 @@ static APUS_NOINLINE bool receive_record(struct apus_dp_reader_state *s, uint64_
 		stall(s);
 		return false;
 	}
-	if (is_pinned && !is_borrowed)
-		apus_shm_pin(&end->log, ticket, false);
+	if (is_retained && !is_borrowed)
+		apus_shm_retain(&end->log, ticket, false);
 	apus_counter_add(&s->reader->counters.received, 1);
 	end->last = lone.sample.seq;
 	apus_shm_log_advance(&end->log);

@@ -231,7 +231,7 @@ static APUS_ALWAYS_INLINE bool emit(struct apus_dp_reader *r, struct apus_dp_wal
 	describe(h, e, apus_dp_history_handle(i), apus_dp_history_state_of(h, e), info);
 	if (!apus_dp_walk_lend(h, walk, i, idx)) {
 		if (!is_loan)
-			apus_dp_history_unpin(h, i);
+			apus_dp_history_unref(h, i);
 		return false;
 	}
 	info->view_new = i->view_new;
@@ -251,7 +251,7 @@ static APUS_ALWAYS_INLINE void finish(struct apus_dp_reader *r, const struct apu
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_DATA_AVAILABLE);
 	apus_dp_walk_finish(h, walk, idx, info);
 	if (!is_loan)
-		apus_dp_history_unpin(h, i);
+		apus_dp_history_unref(h, i);
 }
 
 /* Adds up to `max` selected entries to the results, whose earlier samples need none of them grouped. Returns true if
@@ -396,7 +396,7 @@ static APUS_ALWAYS_INLINE bool take_runs(struct apus_dp_reader *r, struct apus_d
 		end_pops(all, i, idx, n);
 		h->sample_count -= n;
 		h->loan_count += is_loan ? n : 0;
-		i->pins += is_loan ? n : 0;
+		i->refs += is_loan ? n : 0;
 		take->count += n;
 		left -= n;
 		if (APUS_UNLIKELY(n < count)) {

@@ -299,7 +299,7 @@ static APUS_ALWAYS_INLINE bool emit(struct apus_dp_reader_state *s, struct direc
 			describe(s, sample, &h->instances.items[idx],
 				 is_grouped ? d->ranks[k] : count - 1 - k, now, info);
 		if (is_loan) {
-			apus_dp_history_pin(h, &h->instances.items[idx]);
+			apus_dp_history_ref(h, &h->instances.items[idx]);
 			d->slots[k]->holders += count > 1; /* a lone loan takes the hold over */
 			apus_dp_loan_open(r, d->slots[k], idx, &take->loans[first + n]);
 			if (APUS_UNLIKELY(bytes >= APUS_DP_BORROW_MIN_BYTES))

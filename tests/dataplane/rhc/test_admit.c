@@ -919,12 +919,12 @@ static void what_waits_is_filtered_and_pinned(void **state)
 	admit(&f, 0, "A", 0);
 	admit(&f, 0, "A", 10);
 	assert_int_equal(take_all(&f, 10), 1);
-	assert_int_equal(instance(&f, "A")->pins, 1);
+	assert_int_equal(instance(&f, "A")->refs, 1);
 	assert_false(apus_dp_instance_is_in(instance(&f, "A"), APUS_DP_IDLE));
 	f.inbox.options.passes = keep_none;
 	apus_dp_inbox_set_filter(&f.inbox, filter_by_context, &verdict, 2);
 	assert_int_equal(apus_counter_get(&f.inbox.counters.pruned), 1);
-	assert_int_equal(instance(&f, "A")->pins, 0);
+	assert_int_equal(instance(&f, "A")->refs, 0);
 	assert_int_equal(f.held, 0);
 	catch_up(&f, 300, 0);
 	fini(&f);

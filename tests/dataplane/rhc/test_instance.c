@@ -162,7 +162,7 @@ static void only_idle_instances_make_room(void **state)
 	assert_true(apus_dp_instances_register(&t, a, 69));
 	assert_false(apus_dp_instances_register(&t, a, 69));
 	assert_false(apus_dp_instances_register(&t, a, 70)); /* no such slot */
-	b->pins = 1;
+	b->refs = 1;
 	c->first = c->last = 0;
 	apus_dp_instances_settle(&t, a);
 	apus_dp_instances_settle(&t, b);

@@ -178,7 +178,7 @@ static inline int history_return(struct apus_dp_history *h, uint32_t token)
 	l = &history_lent.at[token];
 	if (--l->loans == 0 && l->owns_slot)
 		history_lent.release(h->options.release_context, l->entry.record.slot_ref);
-	apus_dp_history_unpin(h, apus_dp_history_instance(h, &l->entry));
+	apus_dp_history_unref(h, apus_dp_history_instance(h, &l->entry));
 	return 0;
 }
 
