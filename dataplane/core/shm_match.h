@@ -148,7 +148,7 @@ struct apus_dp_shm_in {
 	uint64_t polls_from; /* the ordinal from which the seat says that the reader polls */
 	struct apus_dp_reader_state *state;
 	struct apus_dp_shm_in *next_polled, *next_of_bit;
-	struct apus_dp_shm_in *previous_of_reader; /* NULL while the log is dormant */
+	struct apus_dp_shm_in *previous_of_reader; /* NULL while the log is parked */
 	uint64_t active_round, active_ordinal;     /* when a poll last saw the reader advance */
 	uint64_t assertions; /* of the page's, those that have been acted on */
 	bool is_polled;      /* it is in the worker's list */

@@ -60,7 +60,7 @@ enum apus_dp_seq_verdict apus_dp_reader_check(struct apus_dp_reader_state *s, ap
 /** A whole sample has come: admits it, holds it back or drops it. Releases a->slot_ref. */
 void apus_dp_reader_arrive(struct apus_dp_reader_state *s, struct apus_dp_arrival *a,
 			   const struct apus_dp_origin *origin, struct apus_mono now);
-/** The window has moved: admits what waited, drops needless fragments, and books the losses. */
+/** The window has moved: admits what waited, drops needless fragments, and counts the losses. */
 void apus_dp_reader_follow_window(struct apus_dp_reader_state *s, struct apus_mono now);
 
 /* ---- hold.c --------------------------------------------------------------------------------- */
@@ -195,7 +195,8 @@ static inline void apus_dp_reader_book_lost(struct apus_dp_reader *r,
 
 	if (count == 0)
 		return;
-	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY, count < room ? count : room);
+	apus_dp_count_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY,
+			   count < room ? count : room);
 	apus_dp_reader_tell_loss(r, s);
 }
 

@@ -40,7 +40,7 @@ dataplane_sources += files(
   'room.c',
   'roster.c',
   'run.c',
-  'shm/dormant.c',
+  'shm/parked.c',
   'shm/drain.c',
   'shm/ready.c',
   'slot.c',

@@ -149,7 +149,7 @@ static enum apus_dp_admit_result to_sink(struct apus_dp_reader_state *s,
 
 	if (c->sink_accept && !c->sink_accept(c->sink_user, sample.payload_bytes)) {
 		s->reader->room.any_refused = true;
-		apus_dp_book_loss(&s->reader->inbox.counters, APUS_DP_LOST_NO_ROOM, !s->reliable);
+		apus_dp_count_loss(&s->reader->inbox.counters, APUS_DP_LOST_NO_ROOM, !s->reliable);
 		return APUS_DP_REFUSED;
 	}
 	if (s->durable.is_on)

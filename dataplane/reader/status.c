@@ -92,7 +92,7 @@ void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes)
 
 	s->damaged = true;
 	apus_counter_add(&r->counters.too_large, 1);
-	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_TOO_LARGE, 1);
+	apus_dp_count_loss(&r->inbox.counters, APUS_DP_LOST_TOO_LARGE, 1);
 	apus_dp_reader_tell_loss(r, s);
 	if (warns(r, APUS_DP_REFUSED_NOT))
 		apus_warn(
@@ -126,7 +126,7 @@ void apus_dp_reader_malformed(struct apus_dp_reader_state *s)
 	const bool is_fast_dds = s->sample_dialect != APUS_WIRE_STANDARD;
 
 	s->damaged = true;
-	apus_dp_book_loss(&r->inbox.counters, APUS_DP_LOST_MALFORMED, 1);
+	apus_dp_count_loss(&r->inbox.counters, APUS_DP_LOST_MALFORMED, 1);
 	apus_dp_reader_tell_loss(r, s);
 	if (warns(r, APUS_DP_REFUSAL_KINDS))
 		apus_warn("reader \"%s\": dropped a sample of the %swriter " APUS_GUID_FORMAT

@@ -310,8 +310,8 @@ static struct apus_dp_instance *add_unseen(struct apus_dp_inbox *inbox,
 		/* An instance can become idle only if the application has something to take or to return. */
 		out->result = apus_dp_inbox_refuse(inbox, a, APUS_DP_REFUSED_INSTANCES, out);
 	} else {
-		apus_dp_book_loss(&inbox->counters,
-				  has_key ? APUS_DP_LOST_NO_ROOM : APUS_DP_LOST_MALFORMED, 1);
+		apus_dp_count_loss(&inbox->counters,
+				   has_key ? APUS_DP_LOST_NO_ROOM : APUS_DP_LOST_MALFORMED, 1);
 		out->refusal = has_key ? APUS_DP_REFUSED_INSTANCES : APUS_DP_REFUSED_NOT;
 		out->result = APUS_DP_IGNORED;
 		out->is_lost = true;

@@ -140,9 +140,9 @@ struct apus_dp_inbox_counters {
 	struct apus_counter sets_released, sets_dropped;
 };
 
-/** Books lost samples. The history books those that KEEP_LAST replaces. */
-static inline void apus_dp_book_loss(struct apus_dp_inbox_counters *counters,
-				     enum apus_dp_loss cause, uint64_t count)
+/** Counts lost samples. The history counts those that KEEP_LAST replaces. */
+static inline void apus_dp_count_loss(struct apus_dp_inbox_counters *counters,
+				      enum apus_dp_loss cause, uint64_t count)
 {
 	apus_counter_add(&counters->lost[cause], count);
 }

@@ -158,5 +158,5 @@ void apus_dp_late_flush(struct apus_dp_inbox *inbox, struct apus_dp_instance *i,
 	apus_dp_late_drop(inbox, i);
 	apus_counter_add(&inbox->counters.refusals[why], 1);
 	inbox->counters.rejected++;
-	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_NO_ROOM, 1);
+	apus_dp_count_loss(&inbox->counters, APUS_DP_LOST_NO_ROOM, 1);
 }

@@ -43,8 +43,8 @@ static void break_set(struct apus_dp_inbox *inbox, struct apus_dp_set *set)
 	while (set->count) {
 		const uint32_t idx = take_first(&inbox->history, set);
 
-		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET,
-				  inbox->history.entries[idx].valid_data);
+		apus_dp_count_loss(&inbox->counters, APUS_DP_LOST_WITH_SET,
+				   inbox->history.entries[idx].valid_data);
 		apus_dp_history_remove(&inbox->history, idx);
 	}
 }
@@ -148,7 +148,7 @@ enum apus_dp_admit_result apus_dp_sets_follow(struct apus_dp_inbox *inbox,
 	}
 	if (!set->broken)
 		return APUS_DP_STORED;
-	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, a->has_data);
+	apus_dp_count_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, a->has_data);
 	return APUS_DP_REJECTED_SET;
 }
 
@@ -183,7 +183,7 @@ enum apus_dp_admit_result apus_dp_sets_withhold(struct apus_dp_inbox *inbox,
 		if (a->reliable && apus_dp_history_may_empty(h))
 			return apus_dp_inbox_refuse(inbox, a, why, out);
 		break_set(inbox, set);
-		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, a->has_data);
+		apus_dp_count_loss(&inbox->counters, APUS_DP_LOST_WITH_SET, a->has_data);
 		out->refusal = why;
 		return APUS_DP_REJECTED_SET;
 	}

@@ -87,7 +87,7 @@ apus_dp_inbox_refuse(struct apus_dp_inbox *inbox, const struct apus_dp_arrival *
 		inbox->counters.rejected++;
 	}
 	/* A reliable writer offers the sample again. It is lost only if the writer gives it up. */
-	apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_NO_ROOM, !a->reliable);
+	apus_dp_count_loss(&inbox->counters, APUS_DP_LOST_NO_ROOM, !a->reliable);
 	out->refusal = why;
 	return APUS_DP_REFUSED;
 }

@@ -5,7 +5,7 @@
  *
  *	1. send/transmit.c puts the samples into the datagrams of each address, in the order of their writing
  *	2. the datagrams leave, unless packing holds them
- *	3. books.c finds the instances, in stages whose cache misses overlap
+ *	3. bookkeeping.c finds the instances, in stages whose cache misses overlap
  *	4. it stores the samples, which replace older ones under KEEP_LAST, and sets the writers' timers
  *
  * So no bookkeeping delays a sample, and KEEP_LAST replaces no sample that has only waited for packing. Closing cannot
@@ -18,7 +18,7 @@
 #ifndef APUS_DATAPLANE_WRITER_JOURNAL_H
 #define APUS_DATAPLANE_WRITER_JOURNAL_H
 
-#include "dataplane/writer/books.h"
+#include "dataplane/writer/bookkeeping.h"
 
 /** The payloads of a journal stay in the processor's first cache while they are sent to several addresses. */
 #define APUS_DP_JOURNAL_BYTES (16 << 10)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 dataplane_sources += files(
   'adopt.c',
-  'books.c',
+  'bookkeeping.c',
   'demote.c',
   'detach.c',
   'direct.c',

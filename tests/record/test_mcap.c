@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "toolkit/mcap/mend.h"
+#include "toolkit/mcap/recover.h"
 #include "toolkit/mcap/reader.h"
 #include "toolkit/mcap/writer.h"
 
@@ -256,12 +256,12 @@ static void a_size_limit_leaves_a_readable_file(void **)
 	}
 }
 
-static void assert_mended(int fd)
+static void assert_recovered(int fd)
 {
 	const struct result before = read_all(fd);
 	struct result after;
 
-	assert_true(mcap_mend(fd) >= 0);
+	assert_true(mcap_recover(fd) >= 0);
 	after = read_all(fd);
 	assert_true(after.indexed);
 	assert_int_equal(after.problems, 0);
@@ -281,7 +281,7 @@ static void a_cut_file_gets_its_index(void **)
 		for (off_t cut = header_bytes; cut < bytes; cut += 13) {
 			fd = make_file(compression, MESSAGES, in_order);
 			assert_int_equal(ftruncate(fd, cut), 0);
-			assert_mended(fd);
+			assert_recovered(fd);
 		}
 	}
 }
@@ -297,7 +297,7 @@ static void a_hole_costs_no_later_chunk(void **)
 		assert_int_equal(ftruncate(fd, lseek(fd, 0, SEEK_END) - 1), 0);
 		assert_int_equal(pwrite(fd, zeros, sizeof(zeros), at), sizeof(zeros));
 		assert_true(read_all(fd).messages >= MESSAGES - 2 * PER_CHUNK);
-		assert_mended(fd);
+		assert_recovered(fd);
 	}
 }
 

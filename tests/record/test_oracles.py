@@ -58,7 +58,7 @@ def test_our_files_are_read_and_decoded(rig):
         equal((lines[40]["topic"], lines[40]["value"]["kind"]), ("Quotes/_instance_events", 1))
 
 
-def test_a_mended_part_and_its_last_values_are_read(rig):
+def test_a_recovered_part_and_its_last_values_are_read(rig):
     oracles()
     words = ("record", "-o", "a.mcap", "--split-time", "1h")
     recorder = rig.start(*words)

@@ -17,7 +17,7 @@ if get_option('b_sanitize') != 'thread'
      '../../dataplane/reader/shm/drain.c', '../../dataplane/writer/shm.c', '../../dataplane/reader/slot.c',
      '../../dataplane/reader/take/logs.c', '../../dataplane/reader/shm/ready.c',
      '../../dataplane/api/writer.c', '../../dataplane/writer/write.c',
-     '../../dataplane/core/shm_in.c', '../../dataplane/reader/shm/dormant.c', '../../shm/area.c',
+     '../../dataplane/core/shm_in.c', '../../dataplane/reader/shm/parked.c', '../../shm/area.c',
      '../../control/participant/shm/shm.c', '../../control/participant/shm/link.c'],
     c_args: '-DAPUS_SHM_POINTS', dependencies: [apus_internal_dep, cmocka]),
     env: as_user, suite: ['stress', 'crash'], timeout: 300)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The MCAP container format. It knows nothing of DDS.
-mcap_sources = files('codec.c', 'cursor.c', 'mend.c', 'reader.c', 'source.c', 'writer.c')
+mcap_sources = files('codec.c', 'cursor.c', 'reader.c', 'recover.c', 'source.c', 'writer.c')
 mcap_libraries = [dependency('libzstd'), dependency('liblz4'), dependency('libdeflate')]
 mcap_lib = static_library('apus_mcap', mcap_sources, include_directories: root,
   implicit_include_directories: false, dependencies: mcap_libraries)

@@ -49,7 +49,7 @@ int mcap_writer_flush(struct mcap_writer *writer);
 /** Flushes, writes the summary and syncs. Returns the first error that the writer ever met. */
 int mcap_writer_finish(struct mcap_writer *writer);
 
-/* For mend.c, which rebuilds the state of a writer from its file. */
+/* For recover.c, which rebuilds the state of a writer from its file. */
 
 /** A writer that has written nothing. NULL without memory. */
 struct mcap_writer *mcap_writer_resume(int fd, const struct mcap_writer_options *options);

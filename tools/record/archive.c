@@ -608,9 +608,9 @@ int64_t archive_lead_ns(const struct archive *a)
 	return a->series.lead_ns;
 }
 
-void archive_mend(struct archive *a)
+void archive_recover(struct archive *a)
 {
-	series_mend(&a->series);
+	series_recover(&a->series);
 }
 
 void archive_destroy(struct archive *a)

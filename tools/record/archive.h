@@ -43,8 +43,8 @@ int archive_open(const struct archive_options *options, int64_t now_ns,
 		 struct archive **archive_out);
 /** As `lead_ns` of struct series. */
 int64_t archive_lead_ns(const struct archive *archive);
-/** As series_mend(). */
-void archive_mend(struct archive *archive);
+/** As series_recover(). */
+void archive_recover(struct archive *archive);
 /** Adds a change of a source whose type is settled, or the source's end. */
 bool archive_write(struct archive *archive, struct source *source,
 		   const struct apus_raw_sample *sample);

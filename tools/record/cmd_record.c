@@ -287,7 +287,7 @@ static void *write_to_disk(void *user)
 	struct recorder *r = user;
 	int64_t flush_ns = 0;
 
-	archive_mend(r->archive);
+	archive_recover(r->archive);
 	for (;;) {
 		const bool finishing = r->finishing;
 		const int64_t now_ns = steady_now(&r->clock);

@@ -14,7 +14,7 @@
 #include "toolkit/common/private_file.h"
 #include "toolkit/common/session.h"
 #include "toolkit/common/terminal.h"
-#include "toolkit/mcap/mend.h"
+#include "toolkit/mcap/recover.h"
 
 #define NS_PER_SEC INT64_C(1000000000)
 /* Unless the options say otherwise, a bound deletes this share of the recording at a time. */
@@ -432,7 +432,7 @@ int series_open(struct series *s, const struct series_options *o, int64_t now_ns
 }
 
 /* The time of the last change is the age of a part, so it stays. */
-static void mend_part(const char *path)
+static void recover_part(const char *path)
 {
 	const int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
 	struct stat status;
@@ -442,7 +442,7 @@ static void mend_part(const char *path)
 		return;
 	rc = fd < 0 || fstat(fd, &status) != 0 ? -errno : 0;
 	if (fd >= 0 && rc == 0) {
-		rc = mcap_mend(fd);
+		rc = mcap_recover(fd);
 		(void)futimens(fd, (struct timespec[]){{.tv_nsec = UTIME_OMIT}, status.st_mtim});
 	}
 	if (rc < 0)
@@ -455,13 +455,13 @@ static void mend_part(const char *path)
 		close(fd);
 }
 
-void series_mend(struct series *s)
+void series_recover(struct series *s)
 {
 	char path[PATH_MAX];
 
 	for (size_t i = 0; i < s->torn_count; i++)
 		if (parts_path(s->options->path, s->torn[i], path))
-			mend_part(path);
+			recover_part(path);
 	if (s->torn_count > 0)
 		review(s);
 }

@@ -64,7 +64,7 @@ static inline bool series_is_split(const struct series_options *o)
 int series_open(struct series *series, const struct series_options *options, int64_t now_ns);
 void series_close(struct series *series);
 /** Gives the torn parts of earlier runs their indexes. It reads them whole, and warns of failures. */
-void series_mend(struct series *series);
+void series_recover(struct series *series);
 
 /** Creates the next file. Returns its descriptor or -errno. */
 int series_begin_part(struct series *series);

@@ -85,8 +85,8 @@ static void refuse_value(struct apus_dp_queued *c, int64_t rc)
 	c->lost++;
 	m->lost_seen++;
 	apus_counter_add(&r->counters.values_refused, 1);
-	apus_dp_book_loss(&r->inbox.counters,
-			  is_malformed ? APUS_DP_LOST_MALFORMED : APUS_DP_LOST_TOO_LARGE, 1);
+	apus_dp_count_loss(&r->inbox.counters,
+			   is_malformed ? APUS_DP_LOST_MALFORMED : APUS_DP_LOST_TOO_LARGE, 1);
 	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 	if (r->topic)
 		apus_warn_once(

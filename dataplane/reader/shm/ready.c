@@ -11,7 +11,7 @@
  * It neither drains nor arms them, so a sample goes straight to a take, and its write needs no fence. A poll takes over
  * once the takes stop; a worker thread that sleeps sets a timer for that.
  */
-#include "dataplane/reader/shm/dormant.h"
+#include "dataplane/reader/shm/parked.h"
 #include "dataplane/reader/shm/record.h"
 #include "dataplane/reader/take/take.h"
 
@@ -102,7 +102,7 @@ void apus_dp_shm_wake(struct apus_dp_worker *worker)
 		apus_shm_seat_attend(end->log.at.seat, APUS_SHM_AWAKE);
 		end->active_round = worker->shm_round;
 		apus_dp_shm_in_poll(worker, end);
-		apus_dp_log_rouse(end);
+		apus_dp_log_unpark(end);
 	}
 	for (uint32_t i = 0; i < worker->shm_index_count; i++)
 		apus_shm_ready_wake(worker->shm_index[i].shared);
@@ -217,7 +217,7 @@ int apus_dp_shm_receive(struct apus_dp_worker *worker, struct apus_mono now)
 			link = &end->next_polled;
 			continue;
 		}
-		apus_dp_log_rouse(end);
+		apus_dp_log_unpark(end);
 		if (has_records)
 			apus_dp_log_prefetch_next(end);
 		end->is_left = is_left_to_takes(worker, end, has_records, now);
@@ -319,7 +319,7 @@ static void leave(struct apus_dp_reader_state *s)
 	for (uint32_t i = 0; !end->bitmap->match_count && i < worker->shm_index_count; i++)
 		if (worker->shm_index[i].bitmap == end->bitmap)
 			worker->shm_index[i] = worker->shm_index[--worker->shm_index_count];
-	apus_dp_log_rouse(end);
+	apus_dp_log_unpark(end);
 	apus_dp_log_unlink(r, end);
 	worker->other_matches++;
 	s->shm->is_stalled = false;

@@ -336,7 +336,7 @@ static APUS_ALWAYS_INLINE void book(struct apus_dp_reader_state *s, const struct
 		apus_counter_add(&r->counters.results[APUS_DP_REJECTED_FILTER],
 				 count - accepted_count);
 	if (APUS_UNLIKELY(replaced)) {
-		apus_dp_book_loss(&inbox->counters, APUS_DP_LOST_REPLACED, replaced);
+		apus_dp_count_loss(&inbox->counters, APUS_DP_LOST_REPLACED, replaced);
 		apus_counter_add(&r->counters.results[APUS_DP_DISPLACED], replaced);
 		apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 	}

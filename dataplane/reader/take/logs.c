@@ -125,7 +125,7 @@ static APUS_NOINLINE struct apus_mono fetch(struct apus_dp_reader *r, struct apu
 	struct apus_dp_shm_in *end;
 	struct apus_mono now = {0};
 
-	if (APUS_UNLIKELY(r->logs.dormant_count) && apus_dp_shm_has_bits(r->worker))
+	if (APUS_UNLIKELY(r->logs.parked_count) && apus_dp_shm_has_bits(r->worker))
 		apus_dp_shm_list_ready(r->worker, now = apus_quick_mono(&r->worker->clock));
 	end = r->logs.next;
 	r->logs.is_announced = false;
@@ -171,7 +171,7 @@ struct apus_mono apus_dp_reader_fetch_into(struct apus_dp_reader *r, struct apus
 	     end = end->next_of_reader)
 		if (--left == 0)
 			return fetch(r, take);
-	if (apus_shm_log_exceeds(&end->log, 1) || end->is_stalled || r->logs.dormant_count ||
+	if (apus_shm_log_exceeds(&end->log, 1) || end->is_stalled || r->logs.parked_count ||
 	    !is_only_source(end) ||
 	    (take->max >= APUS_WIRE_RUN_MAX &&
 	     !apus_dp_slip_is_idle(&end->slip, end->log.next.position)))

@@ -13,7 +13,7 @@
 #define APUS_DATAPLANE_READER_TAKE_H
 
 #include "dataplane/reader/internal.h"
-#include "dataplane/reader/shm/dormant.h"
+#include "dataplane/reader/shm/parked.h"
 #include "wire/cdr/fixed.h"
 
 /** A take of values ends after so many bytes of payloads, which bounds the time under the worker lock. */
@@ -65,7 +65,7 @@ static APUS_ALWAYS_INLINE bool apus_dp_reader_has_records(const struct apus_dp_r
 		if (apus_shm_log_exceeds(&end->log, 0) && !end->is_stalled)
 			return true;
 	}
-	return APUS_UNLIKELY(r->logs.dormant_count) && apus_dp_shm_has_bits(r->worker);
+	return APUS_UNLIKELY(r->logs.parked_count) && apus_dp_shm_has_bits(r->worker);
 }
 
 /** Precedes a call that shows the reader's state: receives what a poll has left to the takes (shm/ready.c). */

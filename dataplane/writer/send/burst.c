@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The BURST submessages of new samples and of backlogs: the loops that every small sample takes for each address. */
-#include "dataplane/writer/books.h"
+#include "dataplane/writer/bookkeeping.h"
 
 #include <sys/param.h>
 

@@ -274,7 +274,7 @@ void apus_dp_subflow_offer(struct apus_dp_writer *w, struct apus_dp_destination 
 /** Sends the next part of that span, of which the subflow wants something. The last such part ends at `sent`. */
 void apus_dp_subflow_send_run(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      struct apus_dp_span *run, struct apus_mono now);
-/** Follows the last run of a span: does the subflow's books, and adds a HEARTBEAT if one is due. */
+/** Follows the last run of a span: updates the subflow's state, and adds a HEARTBEAT if one is due. */
 void apus_dp_subflow_end_runs(struct apus_dp_writer *w, struct apus_dp_destination *d,
 			      const struct apus_dp_span *span, struct apus_mono now);
 /** All three, for a span that is one run. */

@@ -5,11 +5,11 @@
  * The selected subflows of all writers on one path are its *senders*. Each path goes through the notes once. Consecutive notes
  * of one writer are a *run*, which each of its subflows sends in turn (send.c). A subflow is *plain* if it has credit,
  * and needs nothing in front of its samples. Those become records straight away (burst.c), and the subflow's
- * books follow when the path has all its samples.
+ * bookkeeping follows when the path has all its samples.
  */
 #include "dataplane/writer/send/transmit.h"
 
-#include "dataplane/writer/books.h"
+#include "dataplane/writer/bookkeeping.h"
 
 #include <sys/param.h>
 
@@ -189,7 +189,7 @@ static struct apus_dp_path *list_senders(const struct apus_dp_journal *j)
 }
 
 /* A HEARTBEAT shares the datagram of its samples, to save a system call. On a queue in memory a further frame costs less
- * than the books that decide on the HEARTBEAT, so the samples go first. */
+ * than the bookkeeping that decides on the HEARTBEAT, so the samples go first. */
 static APUS_NOINLINE void send_by_path(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	struct apus_dp_out *out = &worker->out;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a writer's history, instances and timers learn of the samples that have left; see journal.h. */
-#ifndef APUS_DATAPLANE_WRITER_BOOKS_H
-#define APUS_DATAPLANE_WRITER_BOOKS_H
+#ifndef APUS_DATAPLANE_WRITER_BOOKKEEPING_H
+#define APUS_DATAPLANE_WRITER_BOOKKEEPING_H
 
 #include "dataplane/writer/send/sender.h"
 

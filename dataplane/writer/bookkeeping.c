@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The bookkeeping that follows a send; see journal.h. */
-#include "dataplane/writer/books.h"
+#include "dataplane/writer/bookkeeping.h"
 
 #include "dataplane/writer/log.h"
 #include "wire/cdr/key_hash.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The reader's scan finds the intact chunks, and a writer takes them over; see mend.h. */
-#include "toolkit/mcap/mend.h"
+/* The reader's scan finds the intact chunks, and a writer takes them over; see recover.h. */
+#include "toolkit/mcap/recover.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 
 #define PRIVATE_OPCODE 0x80
 
-struct mending {
+struct recovery {
 	struct mcap_reader *reader;
 	struct mcap_writer *writer;
 	struct mcap_buffer records;
@@ -35,7 +35,7 @@ uint64_t mcap_last_time(int fd)
 }
 
 /* Turns the next bytes into a private record. */
-static int cover(struct mending *m, uint64_t bytes)
+static int cover(struct recovery *m, uint64_t bytes)
 {
 	uint8_t prefix[MCAP_PREFIX_BYTES] = {PRIVATE_OPCODE};
 
@@ -47,7 +47,7 @@ static int cover(struct mending *m, uint64_t bytes)
 }
 
 /* Takes over the definitions up to `end`. Other bytes are covered in front of a chunk, and else end the file. */
-static int keep_definitions(struct mending *m, uint64_t end, bool has_chunk_behind)
+static int keep_definitions(struct recovery *m, uint64_t end, bool has_chunk_behind)
 {
 	int rc = 0;
 
@@ -71,7 +71,7 @@ static int keep_definitions(struct mending *m, uint64_t end, bool has_chunk_behi
 }
 
 /* Writes what can be read of a chunk that the end of the file has cut. */
-static int rewrite_chunk(struct mending *m)
+static int rewrite_chunk(struct recovery *m)
 {
 	struct mcap_input in = {m->records.data, m->records.bytes}, body;
 	struct mcap_message message;
@@ -85,7 +85,7 @@ static int rewrite_chunk(struct mending *m)
 	return rc ? rc : mcap_writer_flush(m->writer);
 }
 
-static int keep_chunk(struct mending *m, struct mcap_span *span)
+static int keep_chunk(struct recovery *m, struct mcap_span *span)
 {
 	struct mcap_chunk chunk;
 	int rc;
@@ -113,7 +113,7 @@ static int keep_chunk(struct mending *m, struct mcap_span *span)
 	return rc;
 }
 
-static int keep_all(struct mending *m)
+static int keep_all(struct recovery *m)
 {
 	struct mcap_span *spans = (struct mcap_span *)m->reader->spans.data;
 	int rc = m->reader->read_error;
@@ -128,10 +128,10 @@ static int keep_all(struct mending *m)
 	return mcap_writer_finish(m->writer);
 }
 
-int mcap_mend(int fd)
+int mcap_recover(int fd)
 {
 	static const struct mcap_writer_options options = {.chunk_bytes = SIZE_MAX};
-	struct mending m = {.offset = MCAP_MAGIC_BYTES};
+	struct recovery m = {.offset = MCAP_MAGIC_BYTES};
 	int rc = mcap_reader_open(fd, &(struct mcap_reader_options){}, &m.reader);
 
 	if (rc == 0 && !m.reader->contents.indexed) {

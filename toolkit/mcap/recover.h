@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Ends a file that an mcap_writer has left without its summary. */
-#ifndef APUS_TOOLKIT_MCAP_MEND_H
-#define APUS_TOOLKIT_MCAP_MEND_H
+#ifndef APUS_TOOLKIT_MCAP_RECOVER_H
+#define APUS_TOOLKIT_MCAP_RECOVER_H
 
 #include <stdint.h>
 
@@ -13,6 +13,6 @@ uint64_t mcap_last_time(int fd);
  * that a reader could get stays. A damaged place becomes a private record, which readers skip.
  * Returns 0, 1 if there was such a place, or -errno. An interrupted call can be repeated.
  */
-int mcap_mend(int fd);
+int mcap_recover(int fd);
 
 #endif

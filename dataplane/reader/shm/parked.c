@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The list of a reader's logs, and the ready bits that bring a log back into it; see dormant.h. */
-#include "dataplane/reader/shm/dormant.h"
+/* The list of a reader's logs, and the ready bits that bring a log back into it; see parked.h. */
+#include "dataplane/reader/shm/parked.h"
 
 #include "dataplane/reader/shm/record.h"
 
-/* So many logs of a reader are never dormant. */
+/* So many logs of a reader are never parked. */
 #define FEW_LOGS 4
 
 void apus_dp_log_link(struct apus_dp_reader *r, struct apus_dp_shm_in *end)
@@ -34,7 +34,7 @@ void apus_dp_log_rest(struct apus_dp_shm_in *end)
 	if (r->logs.count <= FEW_LOGS || !end->previous_of_reader || end->is_stalled)
 		return;
 	apus_dp_log_unlink(r, end);
-	r->logs.dormant_count++;
+	r->logs.parked_count++;
 }
 
 /* Answers a probe, and acts on assertions of liveliness and on the start of the match. The ready bit orders the relaxed accesses. */
@@ -72,7 +72,7 @@ void apus_dp_shm_take_bits(struct apus_dp_worker *worker, struct apus_dp_shm_bit
 			for (; end; end = end->next_of_bit) {
 				__builtin_prefetch(apus_shm_log_cell(&end->log, 0));
 				apus_dp_shm_in_poll(worker, end);
-				apus_dp_log_rouse(end);
+				apus_dp_log_unpark(end);
 				read_page(end, now);
 			}
 		}
