@@ -26,9 +26,9 @@
 #include "base/invariant.h"
 
 #define LEAST_BYTES (2 * PACKET_BYTES)
-/* A turn has between most of a packet and one UDP_SEGMENT run. */
-#define TURN_MIN_BYTES 1000
-#define TURN_MAX_BYTES 62000
+/* A quantum has between most of a packet and one UDP_SEGMENT run. */
+#define QUANTUM_MIN_BYTES 1000
+#define QUANTUM_MAX_BYTES 62000
 /* Assumed until the receiver has answered. */
 #define BUFFER_BYTES (UINT32_C(1) << 20)
 #define RTT_MAX_NS   (10 * SECOND)
@@ -62,12 +62,12 @@ static double least_window(const struct apus_dp_congestion *c)
 
 static void set_portions(struct apus_dp_congestion *c)
 {
-	c->ask_bytes = MIN(MAX(c->window_bytes / 4, TURN_MIN_BYTES), BUFFER_BYTES / 2);
-	c->turn_bytes = (uint32_t)MIN(c->ask_bytes, TURN_MAX_BYTES);
-	/* A paced turn takes a millisecond. */
+	c->ask_bytes = MIN(MAX(c->window_bytes / 4, QUANTUM_MIN_BYTES), BUFFER_BYTES / 2);
+	c->quantum_bytes = (uint32_t)MIN(c->ask_bytes, QUANTUM_MAX_BYTES);
+	/* A paced quantum takes a millisecond. */
 	if (c->pace)
-		c->turn_bytes =
-			(uint32_t)MIN(c->turn_bytes, MAX(c->pace / (SECOND / MS), TURN_MIN_BYTES));
+		c->quantum_bytes = (uint32_t)MIN(c->quantum_bytes,
+						 MAX(c->pace / (SECOND / MS), QUANTUM_MIN_BYTES));
 }
 
 static void set_window(struct apus_dp_congestion *c)
@@ -298,5 +298,6 @@ void apus_dp_congestion_charge(struct apus_dp_congestion *c, uint32_t bytes, str
 bool apus_dp_congestion_is_overrun(const struct apus_dp_congestion *c, uint64_t unanswered_bytes)
 {
 	return c->is_congested &&
-	       (double)unanswered_bytes > 2 * (c->delay_window + c->cubic.window) + TURN_MAX_BYTES;
+	       (double)unanswered_bytes >
+		       2 * (c->delay_window + c->cubic.window) + QUANTUM_MAX_BYTES;
 }

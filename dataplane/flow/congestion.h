@@ -44,16 +44,16 @@ enum apus_dp_drain : uint8_t {
 /** Rates are in bytes a second. */
 struct apus_dp_congestion {
 	/* The decisions. */
-	uint32_t window_bytes; /* a turn may begin while less is in flight */
-	uint32_t turn_bytes;   /* that leave back to back */
-	uint32_t ask_bytes;    /* between two requests for an answer */
-	uint32_t buffer_bytes; /* of the receiver */
-	bool is_congested;     /* follows from the mode; until `congested_until` */
+	uint32_t window_bytes;  /* a quantum may begin while less is in flight */
+	uint32_t quantum_bytes; /* that leave back to back */
+	uint32_t ask_bytes;     /* between two requests for an answer */
+	uint32_t buffer_bytes;  /* of the receiver */
+	bool is_congested;      /* follows from the mode; until `congested_until` */
 	enum apus_dp_path_mode mode;
 	enum apus_dp_drain drain;
 	int64_t ask_pause_ns; /* between routine requests, so that their answers do not queue */
 	int64_t pace;         /* 0: none */
-	struct apus_mono paid_until; /* no turn begins earlier */
+	struct apus_mono paid_until; /* no quantum begins earlier */
 
 	/* The estimates. */
 	int64_t rtt_ns, variation_ns; /* smoothed; 0: not known */

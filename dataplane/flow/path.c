@@ -45,7 +45,7 @@ static struct apus_dp_path *open_path(struct apus_dp_paths *paths, const struct 
 	path->addr = *addr;
 	path->chain = NULL;
 	path->is_pooled = false;
-	path->drained_at.ns = path->drain_pause_ns = path->drain_turn_bytes =
+	path->drained_at.ns = path->drain_pause_ns = path->drain_quantum_bytes =
 		path->unchecked_bytes = 0;
 	path->burst_bytes = APUS_DP_WINDOW_FIRST_BYTES;
 	apus_dp_congestion_init(&path->congestion);

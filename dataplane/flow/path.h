@@ -76,7 +76,7 @@ struct apus_dp_subflow {
 	int32_t vain_bytes;                   /* repeats, less a third of the other repairs */
 	/* Large samples for best-effort readers; see writer/send/spread.c. */
 	struct apus_dp_spread {
-		struct apus_mono paid_until; /* the pace allows the next turn then */
+		struct apus_mono paid_until; /* the pace allows the next quantum then */
 		struct apus_mono written_at; /* the latest write that has left a backlog */
 		struct apus_mono began_at;   /* the first write of that backlog */
 		uint64_t began_bytes;        /* sent_bytes then */
@@ -89,7 +89,7 @@ struct apus_dp_subflow {
 		uint64_t looked_bytes; /* sent_bytes when the host's queue was last short */
 		uint32_t window_bytes;
 		uint32_t ping_count; /* since the latest report */
-		bool wants_idle_rtt; /* a PING is to go in front of the next turn */
+		bool wants_idle_rtt; /* a PING is to go in front of the next quantum */
 	} spread;
 };
 
@@ -111,7 +111,7 @@ struct apus_dp_path {
 	/* Fragments wait until `drained_at` for the host's own queue, which was long. A pause of 0: it was short. */
 	struct apus_mono drained_at;
 	int64_t drain_pause_ns;
-	uint32_t drain_turn_bytes; /* the longest turn; 0: any */
+	uint32_t drain_quantum_bytes; /* the longest quantum; 0: any */
 	uint32_t
 		unchecked_bytes; /* of best-effort writers with large samples, since that queue was checked */
 	bool is_pooled;

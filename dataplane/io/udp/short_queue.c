@@ -3,7 +3,7 @@
  * Keeps the kernel's queue for a host short while large samples leave, as TCP Small Queues does.
  *
  * A small sample waits behind all that this queue holds, and fq_codel drops packets once they have waited over 5 ms for 100 ms.
- * So the sender asks here before each turn of fragments, and pauses while the queue is longer than a limit. The send buffer stays
+ * So the sender asks here before each quantum of fragments, and pauses while the queue is longer than a limit. The send buffer stays
  * larger, and accepts the small samples.
  *
  * The limit is what has left the queue during two pauses, on average. It grows if the link ran dry in them, because the link
@@ -35,7 +35,7 @@
 #define PAUSE_MAX_NS (4 * APUS_NS_PER_MS)
 /* With the time to run empty, this stays within CoDel's interval. */
 #define PERIOD_NS (70 * APUS_NS_PER_MS)
-/* Beyond the limit, the buffer has room for one turn and for small samples. */
+/* Beyond the limit, the buffer has room for one quantum and for small samples. */
 #define SPARE_BYTES (UINT32_C(128) << 10)
 
 static uint32_t queued_bytes(struct apus_dp_udp *u, int fd)
@@ -78,7 +78,7 @@ static void set_limit(const struct apus_dp_udp *u, struct apus_dp_udp_drain *d, 
 }
 
 /* Adds a pause, after which `bytes` are queued, to the measurement. That ends only when the queue is short again,
- * because a whole turn may leave the socket at once. */
+ * because a whole quantum may leave the socket at once. */
 static void measure(const struct apus_dp_udp *u, struct apus_dp_udp_lane *lane, uint32_t bytes,
 		    struct apus_mono now)
 {
@@ -119,7 +119,7 @@ static bool is_emptying(const struct apus_dp_udp *u, struct apus_dp_udp_drain *d
 }
 
 /* Gives a host a lane if the shared socket's queue is long, or stands. The latter suggests a slow link, so
- * that lane begins with a pause and the lowest limit. Returns the pause. A caller that still limits its turns
+ * that lane begins with a pause and the lowest limit. Returns the pause. A caller that still limits its quanta
  * knows nothing of the link, and sends no more until it is clear whether a queue stands. */
 static int64_t watch_shared_socket(struct apus_dp_udp *u, const struct apus_dp_tx *tx,
 				   struct apus_mono now, uint32_t *turn_bytes)
@@ -174,7 +174,7 @@ int64_t apus_dp_udp_drain_pause_ns(struct apus_dp_queue *q, const struct apus_dp
 	bytes = queued_bytes(u, lane->fd);
 	if (d->queued_bytes)
 		measure(u, lane, bytes, now);
-	else if (!d->least_bytes && !bytes) /* nothing is measured until the turns form a queue */
+	else if (!d->least_bytes && !bytes) /* nothing is measured until the quanta form a queue */
 		d->turn_bytes = MIN(2 * d->turn_bytes, LEAST_MAX_BYTES);
 	*turn_bytes = d->turn_bytes;
 	d->queued_bytes = bytes >= d->limit_bytes ? bytes : 0;

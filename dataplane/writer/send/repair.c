@@ -123,7 +123,7 @@ static void put_part(struct apus_dp_repair *a, uint32_t slot, bool to_group)
 
 	/* A long answer asks on its way, so that a recovery can fill the window (repair/history). */
 	if (a->may_ask && a->part_count &&
-	    st->sent_bytes - st->asked_bytes >= st->path->congestion.turn_bytes) {
+	    st->sent_bytes - st->asked_bytes >= st->path->congestion.quantum_bytes) {
 		apus_dp_writer_heartbeat_all(a->w, a->d, APUS_DP_HB_ASK, a->now);
 		a->stamp = apus_dp_writer_stamp(a->w, a->now);
 	}

@@ -299,7 +299,7 @@ bool apus_dp_subflow_is_throttled(const struct apus_dp_writer *w,
  *  writer, nor after two round trips and `patience_ns` without progress. */
 bool apus_dp_subflow_will_move(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			       int64_t patience_ns);
-/** The bytes of one turn. */
+/** The bytes of one quantum. */
 uint32_t apus_dp_writer_quantum(const struct apus_dp_writer *w,
 				const struct apus_dp_destination *d);
 /** Counts sent bytes against the writer's rate limit, which is set. */

@@ -3,7 +3,7 @@
  * Spreads a large sample for best-effort readers, on a path that is not congested.
  *
  * One lost fragment spoils the sample, so a burst must fit into the reader's socket and into each switch on the way.
- * A subflow begins a turn when either of two rules allows it:
+ * A subflow begins a quantum when either of two rules allows it:
  *
  *   - The pace is that of a gigabit link. It is higher if the backlog could not otherwise leave before the next write.
  *   - An Apus reader answers PINGs. Its subflow may always have a window of unanswered bytes, which is what the path
@@ -32,10 +32,10 @@
 /* The pace saves this much credit, so that a late timer costs no bandwidth. */
 #define SAVED_NS (300 * APUS_NS_PER_US)
 
-#define WINDOW_NS        (500 * APUS_NS_PER_US)
-#define WINDOW_MIN_BYTES (UINT32_C(64) << 10)
-#define TURN_MIN_BYTES   (UINT32_C(32) << 10)
-#define TURN_MAX_BYTES   62000 /* one UDP_SEGMENT run */
+#define WINDOW_NS         (500 * APUS_NS_PER_US)
+#define WINDOW_MIN_BYTES  (UINT32_C(64) << 10)
+#define QUANTUM_MIN_BYTES (UINT32_C(32) << 10)
+#define QUANTUM_MAX_BYTES 62000 /* one UDP_SEGMENT run */
 
 #define LINK_FIRST_RATE 1e6
 #define LINK_SHARE      0.75
@@ -135,12 +135,12 @@ bool apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_de
 	struct apus_dp_spread *s = &st->spread;
 	const uint64_t bytes = backlog_bytes(w, st, span);
 	const double seconds = (double)MAX(now.ns - s->written_at.ns, 1) / APUS_NS_PER_SEC;
-	/* Samples that each fit a turn add up, also those of different writers (codel/topics). */
-	const bool must_queue = d->best_effort && st->path->unchecked_bytes >= TURN_MIN_BYTES;
+	/* Samples that each fit a quantum add up, also those of different writers (codel/topics). */
+	const bool must_queue = d->best_effort && st->path->unchecked_bytes >= QUANTUM_MIN_BYTES;
 
 	st->is_rushed = false;
 	/* A small sample between large ones says nothing of their period. If it waits, it may begin a burst. */
-	if (!st->is_behind && bytes < TURN_MIN_BYTES) {
+	if (!st->is_behind && bytes < QUANTUM_MIN_BYTES) {
 		s->written_at = must_queue ? now : s->written_at;
 		return must_queue;
 	}
@@ -148,9 +148,9 @@ bool apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_de
 	st->is_rushed = st->is_behind && is_about_to_replace(w, d, span) &&
 			now.ns - s->written_at.ns < BURST_NS;
 	s->written_at = now;
-	s->paid_until.ns =
-		MIN(s->paid_until.ns,
-		    now.ns - SAVED_NS + (int64_t)(TURN_MIN_BYTES * 1e9 / MAX(s->needed_rate, 1)));
+	s->paid_until.ns = MIN(s->paid_until.ns,
+			       now.ns - SAVED_NS +
+				       (int64_t)(QUANTUM_MIN_BYTES * 1e9 / MAX(s->needed_rate, 1)));
 	if (!st->is_behind)
 		begin_backlog(w, d, now);
 	return must_queue;
@@ -170,8 +170,8 @@ uint32_t apus_dp_spread_quantum(const struct apus_dp_subflow *st)
 
 	if (slow_rate(st) > 0)
 		return window_of(st) / 2;
-	return MAX(saved_bytes, window_of(st) / 2.0) < TURN_MAX_BYTES ? TURN_MIN_BYTES
-								      : TURN_MAX_BYTES;
+	return MAX(saved_bytes, window_of(st) / 2.0) < QUANTUM_MAX_BYTES ? QUANTUM_MIN_BYTES
+									 : QUANTUM_MAX_BYTES;
 }
 
 static double rate_of(const struct apus_dp_destination *d, struct apus_mono now)
@@ -203,7 +203,7 @@ void apus_dp_spread_charge(struct apus_dp_writer *w, struct apus_dp_destination 
 
 	if (now.ns - s->reported_at.ns > SILENT_NS && s->link_rate > 0)
 		s->link_rate = USUAL_RATE;
-	/* Turns that the window has allowed leave no debt but the last. */
+	/* Quanta that the window has allowed leave no debt but the last. */
 	s->paid_until.ns = MIN(MAX(s->paid_until.ns, now.ns - SAVED_NS), now.ns) +
 			   (int64_t)(bytes * 1e9 / rate_of(d, now));
 	if (!is_answered(d) || !needs_ping(&d->subflow))

@@ -17,11 +17,11 @@ static inline bool apus_dp_is_spread(const struct apus_dp_writer *w,
  *  Returns true if the span has to queue for its path, which then checks the host's queue. */
 bool apus_dp_spread_note_write(const struct apus_dp_writer *w, struct apus_dp_destination *d,
 			       const struct apus_dp_span *span, struct apus_mono now);
-/** True if the subflow may begin a turn. Otherwise it may at `spread.paid_until`, or after a report. */
+/** True if the subflow may begin a quantum. Otherwise it may at `spread.paid_until`, or after a report. */
 bool apus_dp_spread_allows(const struct apus_dp_destination *d, struct apus_mono now);
-/** The bytes of one turn. */
+/** The bytes of one quantum. */
 uint32_t apus_dp_spread_quantum(const struct apus_dp_subflow *st);
-/** Follows a turn that has ended within a sample. It may put a PING. */
+/** Follows a quantum that has ended within a sample. It may put a PING. */
 void apus_dp_spread_charge(struct apus_dp_writer *w, struct apus_dp_destination *d, uint32_t bytes,
 			   struct apus_mono now);
 /** Follows a report of a best-effort reader. */

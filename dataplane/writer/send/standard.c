@@ -153,7 +153,7 @@ static void end_flights(const struct apus_dp_writer *w, struct apus_dp_writer_st
 /* A copy waits for the path's round trip (slow/standard), and few follow a flight that has begun to arrive
  * (standard/full). A full reader discards repairs too, so the back-off starts over when it moves on
  * (reader/standard-filter). Once copies are rare, they are for the first hole: a reader that names a few samples
- * in each request could otherwise spend every turn on later ones (standard/small-buffer). */
+ * in each request could otherwise spend every quantum on later ones (standard/small-buffer). */
 static void repeat_ends(struct apus_dp_repair *a)
 {
 	struct apus_dp_writer_repairs *r = &a->s->net.repairs;

@@ -12,8 +12,8 @@
 
 #include <string.h>
 
-/* One fragment. Best-effort samples begin with this turn, because the host's queue must drop none; see grown_turn(). */
-#define FIRST_TURN_BYTES 1024
+/* One fragment. Best-effort samples begin with this quantum, because the host's queue must drop none; see grown_quantum(). */
+#define FIRST_QUANTUM_BYTES 1024
 
 static void enter_path(const struct apus_dp_writer *w, struct apus_dp_destination *d,
 		       struct apus_dp_path *path)
@@ -26,7 +26,7 @@ static void enter_path(const struct apus_dp_writer *w, struct apus_dp_destinatio
 	path->subflow_count++;
 	if (d->best_effort && !path->best_effort_count && !st->sent_bytes &&
 	    w->worker->config.queue->ops->drain_pause_ns)
-		path->drain_turn_bytes = FIRST_TURN_BYTES;
+		path->drain_quantum_bytes = FIRST_QUANTUM_BYTES;
 	path->best_effort_count += d->best_effort != NULL;
 }
 
