@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A printf call that is put off. Capturing copies the arguments, strings included, and takes no
- * lock, memory or system call. Another thread can format the message later, or nobody does.
+ * lock, memory or system call. Another thread can format the message later, or it is never formatted.
  *
  * The format must be a literal. It may use the conversions d i u x X o c s p e f g with flags,
  * a width, a precision (".*" for strings only) and the sizes h, l, ll and z.

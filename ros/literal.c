@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The defaults and constants of .msg files, as in-memory images. */
+/* The defaults and constants of .msg files, as native samples. */
 #include <errno.h>
 #include <locale.h>
 #include <math.h>

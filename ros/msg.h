@@ -36,7 +36,7 @@ struct apus_ros_section {
 int apus_ros_split_schema(struct apus_ros_types *types, const char *name, const char *schema,
 			  const struct apus_ros_section **sections_out);
 
-/** Makes the image of a default or a constant. The text may end with a comment. */
+/** Makes the native value of a default or a constant. The text may end with a comment. */
 int apus_ros_parse_literal(struct apus_ros_types *types, const struct apus_type *type,
 			   const char *text, const void **image_out);
 

@@ -7,7 +7,7 @@
 
 #include "ros/vendors.h"
 
-/** The image of rmw_dds_common/msg/NodeEntitiesInfo. */
+/** The native sample of rmw_dds_common/msg/NodeEntitiesInfo. */
 struct apus_ros_node_info {
 	char name_space[257], name[257];
 	struct apus_sequence readers, writers;

@@ -66,7 +66,7 @@ typedef void apus_ctl_prober_fn(void *user, struct apus_ctl_participant *partici
 
 void apus_ctl_discovery_set_prober(struct apus_ctl_discovery *d, enum apus_ctl_probe_kind kind,
 				   apus_ctl_prober_fn *prober, void *user);
-/** Sets when a probe is due. Outside of a turn, the caller sees to it that a turn follows. */
+/** Sets when a probe is due. Outside discovery's own poll, the caller must cause another poll. */
 void apus_ctl_discovery_schedule(struct apus_ctl_discovery *d, struct apus_ctl_probe *probe,
 				 struct apus_mono due);
 

@@ -139,7 +139,7 @@ static void move_to(struct apus_ctl_discovery *d, struct apus_ctl_participant *p
 	apus_ctl_discovery_cap_credit(peer);
 	peer->proved = is_at_validated_address(p);
 	apus_ctl_discovery_await_silence(d, p);
-	peer->withheld = false; /* the writers greet a reader that has moved */
+	peer->withheld = false; /* the writers send initial HEARTBEATs to a reader that has moved */
 	if (is_peer(p))
 		apus_ctl_discovery_send_directly(d, p);
 }

@@ -10,7 +10,7 @@
 /* IP and UDP headers: they reach the address as well, though they do not count as received. */
 #define IPV4_HEAD_BYTES 28
 #define IPV6_HEAD_BYTES 48
-/* What may be sent to an unproved address for each byte received from it. */
+/* What may be sent to an unvalidated address for each byte received from it. */
 #define AMPLIFICATION 3
 /* Most that a participant may be sent at unvalidated addresses for what it sent earlier. It covers
  * a few tries of each address, and is no burst that could hurt a third party. */

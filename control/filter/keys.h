@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Filters that judge an instance by its key, where there is no sample to judge. */
+/* Filters that are evaluated on the key of an instance, where there is no sample. */
 #ifndef APUS_CONTROL_FILTER_KEYS_H
 #define APUS_CONTROL_FILTER_KEYS_H
 

@@ -165,7 +165,7 @@ static const char *layout_conflict(const struct apus_ctl_graph *g,
 #define KEPT \
 	"the samples were recorded or stored without their type, and have the layout of Fast DDS"
 
-/* For a writer that passes on samples of Fast DDS as they came. Both sides reach the same verdict. Another vendor's
+/* For a writer that passes on samples of Fast DDS as they came. Both sides reach the same result. Another vendor's
  * reader gets the bytes that it would get from Fast DDS itself. */
 static const char *kept_layout_conflict(const struct apus_ctl_endpoint *writer,
 					const struct apus_ctl_endpoint *reader)

@@ -90,7 +90,7 @@ uint64_t apus_ctl_graph_first_bytes(const struct apus_ctl_graph_config *config)
 	return bytes_of(config, room);
 }
 
-/* Each endpoint has one ring entry for certain, and may be last in a ring and in a run. */
+/* Each endpoint has one partition entry for certain, and may be last in a circular list and in a run. */
 static bool reserve_index(struct apus_ctl_graph *g, uint32_t users, uint32_t extra_entries)
 {
 	return APUS_FRESH_RESERVE(g->entries, g->entry_capacity, users + extra_entries) &&

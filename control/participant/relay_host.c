@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The worker process made of a configuration; see <apus/relay.h> and dataplane/io/relay/relay.h. Its queues are sockets, or of a
+ * The I/O daemon, built from a configuration; see <apus/relay.h> and dataplane/io/relay/relay.h. Its queues are sockets, or of a
  * port that it drives without the kernel: then applications share that port's address.
  */
 #include "base/shared/cancel.h"
@@ -21,9 +21,9 @@
 
 #define POLL_MAX_NS (60 * APUS_NS_PER_SEC)
 /* With a counter file no poll is longer: it is brought up to date by polls. */
-#define STATS_TURN_NS (250 * APUS_NS_PER_MS)
-/* Nor is it longer while a port has no queue: who probes for our address waits 120 ms. */
-#define IDLE_TURN_NS (10 * APUS_NS_PER_MS)
+#define STATS_POLL_NS (250 * APUS_NS_PER_MS)
+/* Nor is it longer while a port has no queue: a host that probes for our address waits 120 ms. */
+#define IDLE_POLL_NS (10 * APUS_NS_PER_MS)
 /* Between two looks at whether the port is well. */
 #define WARNING_NS (200 * APUS_NS_PER_MS)
 
@@ -42,7 +42,7 @@ struct apus_relay {
 	struct apus_ctl_stats_file *stats;
 	struct apus_ctl_stats_keeper *stats_keeper;
 	struct apus_mono stats_due;
-	char warning[256];            /* of the port, told last; "": none */
+	char warning[256];            /* the port's latest; "": none */
 	struct apus_mono warning_due; /* when the port is asked again */
 };
 
@@ -267,7 +267,7 @@ int apus_relay_create(const struct apus_config *config, struct apus_relay **rela
 	return rc;
 }
 
-/* True if the interfaces were others, and are told to everybody. */
+/* True if the interfaces have changed. They are then announced to all applications. */
 static bool follow_net(struct apus_relay *r)
 {
 	struct apus_dp_netif found[APUS_DP_RELAY_NETIF_MAX];
@@ -297,7 +297,7 @@ static void pass_on_port_state(struct apus_relay *r)
 	apus_dp_relay_set_port_state(r->relay, state);
 }
 
-/* True if there is something new to be told about the port. Asking takes system calls, so not at every poll. */
+/* True if the port has a new warning. The check takes system calls, so not every poll makes it. */
 static bool follow_port(struct apus_relay *r)
 {
 	struct apus_mono now = apus_mono_now();
@@ -330,14 +330,14 @@ int apus_relay_poll(struct apus_relay *relay, int64_t timeout_ns,
 
 	if (!relay || timeout_ns < 0 || timeout_ns > POLL_MAX_NS)
 		return apus_fail_argument();
-	if (relay->stats && timeout_ns > STATS_TURN_NS)
-		timeout_ns = STATS_TURN_NS;
+	if (relay->stats && timeout_ns > STATS_POLL_NS)
+		timeout_ns = STATS_POLL_NS;
 	if (relay->port && relay->interface_count > 1 && timeout_ns > APUS_DP_BOND_CHECK_NS)
 		timeout_ns = APUS_DP_BOND_CHECK_NS;
 	if (relay->port && queue_count(relay) == 0) {
 		relay->plugin->port_attend(relay->port);
-		if (timeout_ns > IDLE_TURN_NS)
-			timeout_ns = IDLE_TURN_NS;
+		if (timeout_ns > IDLE_POLL_NS)
+			timeout_ns = IDLE_POLL_NS;
 	}
 	apus_dp_relay_turn(relay->relay, (int)((timeout_ns + APUS_NS_PER_MS - 1) / APUS_NS_PER_MS));
 	if (follow_net(relay)) {

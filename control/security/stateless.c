@@ -14,15 +14,15 @@
 
 #include <openssl/rand.h>
 
-#define STRANGERS_MAX     256
-#define STRANGER_GRACE_NS (2 * APUS_NS_PER_SEC)
-#define AMPLIFICATION     3
-#define SPARE_BYTES_MAX   INT64_C(1048576)
-#define SPARE_BYTES_RATE  16384
-#define SPARE_CHECKS_MAX  512
-#define SPARE_CHECKS_RATE 64
-#define FRAGMENT_BYTES    1056
-#define WHOLE_BYTES_MAX   65000
+#define UNKNOWN_PEERS_MAX     256
+#define UNKNOWN_PEER_GRACE_NS (2 * APUS_NS_PER_SEC)
+#define AMPLIFICATION         3
+#define SPARE_BYTES_MAX       INT64_C(1048576)
+#define SPARE_BYTES_RATE      16384
+#define SPARE_CHECKS_MAX      512
+#define SPARE_CHECKS_RATE     64
+#define FRAGMENT_BYTES        1056
+#define WHOLE_BYTES_MAX       65000
 /* The IP, UDP and RTPS headers around a payload. */
 #define HEAD_BYTES    128
 #define RETRY_NS      (250 * APUS_NS_PER_MS)
@@ -473,9 +473,9 @@ static bool make_room(struct apus_sec *s, enum rank rank)
 		    (rank_of(peer) == rank_of(oldest) && peer->heard.ns < oldest->heard.ns))
 			oldest = peer;
 	}
-	if (count < STRANGERS_MAX)
+	if (count < UNKNOWN_PEERS_MAX)
 		return true;
-	if (rank <= rank_of(oldest) && s->now.ns - oldest->heard.ns < STRANGER_GRACE_NS)
+	if (rank <= rank_of(oldest) && s->now.ns - oldest->heard.ns < UNKNOWN_PEER_GRACE_NS)
 		return false;
 	peer_destroy(s, oldest);
 	return true;

@@ -62,7 +62,7 @@ void apus_dp_worker_set_gate(struct apus_dp_worker *worker, bool is_muted)
 
 void apus_dp_worker_mute(struct apus_dp_worker *worker)
 {
-	/* Relaxed: a hint. The end of the turn opens the gate if the thread still sleeps, and else the
+	/* Relaxed: a hint. The release of the worker lock opens the gate if the thread still sleeps, and else the
 	 * thread does before its next sleep. */
 	if (worker->gate_fd >= 0 && worker->stand_in_fd < 0 && !worker->is_muted &&
 	    atomic_load_explicit(&worker->sleep_until_ns, memory_order_relaxed))

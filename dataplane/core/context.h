@@ -2,7 +2,7 @@
 /*
  * The state of a worker that its readers and writers share: the transport queue, the output buffer,
  * the timers and the tables of endpoints. dataplane/worker/ has the lock and the loop that call the
- * endpoints. "Under the turn" means that the caller holds the worker lock.
+ * endpoints.
  */
 #ifndef APUS_DATAPLANE_CORE_CONTEXT_H
 #define APUS_DATAPLANE_CORE_CONTEXT_H
@@ -54,7 +54,7 @@ struct apus_dp_worker_counters {
 	struct apus_counter rx_unmatched;   /* submessages from or to no endpoint we have matched */
 	struct apus_counter rx_skipped;     /* submessages not understood */
 	struct apus_counter rx_submessages; /* accepted submessages */
-	struct apus_counter adoptions;      /* snapshots adopted */
+	struct apus_counter adoptions;      /* snapshots applied */
 	struct apus_counter pulses;         /* assertions of liveliness passed on by control */
 	struct apus_counter pulses_lost;    /* of these, those that found no room */
 	struct apus_counter lock_revocations; /* each has interrupted the process's threads */
@@ -67,22 +67,23 @@ struct apus_dp_worker_config {
 	struct apus_dp_queue *queue; /* owned by the worker from here on */
 	struct apus_budget *budget;  /* of the participant; NULL: no limit */
 	struct apus_prefix prefix;
-	uint32_t endpoint_max;   /* readers and writers together */
-	bool endpoints_grow;     /* apus_dp_worker_make_room() raises endpoint_max */
-	uint32_t match_max;      /* matched writers of all its readers together */
-	int64_t heartbeat_ns;    /* longest heartbeat period of its writers */
-	int64_t demote_ns;       /* silence after which its writers demote a reader; 0: never */
-	int64_t linger_ns;       /* how long exit() waits for acknowledgements */
-	int64_t lease_ns;        /* the participant's; see worker/ending.c */
-	bool linger_is_limit;    /* also for readers that make progress */
-	int64_t spin_ns;         /* how long a wait may poll before it sleeps; see spin.h */
-	bool keeps_for_demoted;  /* KEEP_ALL writers drop nothing for such a reader */
-	uint32_t fragment_bytes; /* payloads above it are cut into pieces of it; multiple of 4 */
-	uint32_t pace_bytes;     /* of a large best-effort sample in each 2 ms; 0: automatic */
-	int64_t ack_delay_ns;    /* from a HEARTBEAT to its answer */
-	bool coalesces;          /* samples share datagrams under load; see pack.h */
-	bool batches;            /* its writers may send BURST submessages */
-	bool wakes_readers;      /* its thread takes that over from writes; see bells.h */
+	uint32_t endpoint_max;  /* readers and writers together */
+	bool endpoints_grow;    /* apus_dp_worker_make_room() raises endpoint_max */
+	uint32_t match_max;     /* matched writers of all its readers together */
+	int64_t heartbeat_ns;   /* longest heartbeat period of its writers */
+	int64_t demote_ns;      /* silence after which its writers demote a reader; 0: never */
+	int64_t linger_ns;      /* how long exit() waits for acknowledgements */
+	int64_t lease_ns;       /* the participant's; see worker/ending.c */
+	bool linger_is_limit;   /* also for readers that make progress */
+	int64_t spin_ns;        /* how long a wait may poll before it sleeps; see spin.h */
+	bool keeps_for_demoted; /* KEEP_ALL writers drop nothing for such a reader */
+	uint32_t
+		fragment_bytes; /* larger payloads are sent in fragments of this size; multiple of 4 */
+	uint32_t pace_bytes;    /* of a large best-effort sample in each 2 ms; 0: automatic */
+	int64_t ack_delay_ns;            /* from a HEARTBEAT to its answer */
+	bool coalesces;                  /* samples share datagrams under load; see pack.h */
+	bool batches;                    /* its writers may send BURST submessages */
+	bool wakes_readers;              /* its thread takes that over from writes; see bells.h */
 	struct apus_dp_worker *backstop; /* the control thread's worker, or NULL */
 	int64_t nack_group_delay_ns; /* a multicast repair serves the standard requests of this time */
 	/* Readers of a group that ask for a sample, from which on it goes to the group; 0: never. */
@@ -104,9 +105,9 @@ struct apus_dp_worker_config {
 	bool has_real_time;
 	/** Accept datagrams of our own participant: its other workers send them. */
 	bool hear_own;
-	/** Called, under the turn, once for a datagram that carried matched traffic; may be NULL. It tells
+	/** Called, under the worker lock, once for a datagram that carried matched traffic; may be NULL. It tells
 	 *  control that this participant knows us. bytes: of the datagram, 0 if they were credited to it or
-	 *  another already. proved: it has answered what only its address was sent. */
+	 *  another already. proved: its answer has validated its address. */
 	void (*evidence)(void *user, const struct apus_prefix *source, uint32_t bytes, bool proved,
 			 struct apus_mono now);
 	/** What leaves must pass this; may be NULL. See apus_dp_out. */
@@ -133,7 +134,7 @@ struct apus_dp_worker_config {
 	void *control_user; /**< of these */
 	bool has_bells;     /**< writers of other processes may wake it */
 	int watch_fd; /**< ends a sleep when it becomes readable; its owner reads it. 0 or less: none */
-	/** Called by the worker's thread between two turns while `listeners` has something pending; may be
+	/** Called by the worker's thread between two polls while `listeners` has something pending; may be
 	 *  NULL. */
 	void (*listen)(void *user, struct apus_dp_worker *worker);
 	void *listen_user;
@@ -162,25 +163,25 @@ struct apus_dp_upcalls {
 
 struct apus_dp_worker {
 	struct apus_dp_turn turn;
-	/* What each turn looks at when it begins and ends: one line, with the start of `config`. */
+	/* What is read whenever the lock is taken or released: one cache line, with the start of `config`. */
 	/* Readers with an acknowledgement to send at the end of the burst. */
 	struct apus_dp_reader_state *ack_list;
 	_Atomic int64_t sleep_until_ns;   /* of its thread; 0 = awake; W1 */
-	_Atomic uint32_t pulse_head;      /* of `pulses`: consumer; under the turn */
+	_Atomic uint32_t pulse_head;      /* of `pulses`: consumer; under the worker lock */
 	_Atomic uint32_t pulse_tail;      /* producer; under control's lock */
 	struct apus_dp_sleeper *sleepers; /* worker/sleeper.h */
 	struct apus_dp_poller poller;
 	_Atomic int64_t late_ns; /* apus_dp_poller_late_ns(), for threads without the lock */
 	bool is_armed; /* work from other threads and processes rings a doorbell; see apus_dp_worker_arm() */
-	int event_fd; /* of a driven worker (worker/fd.c); -1: nobody has asked for it */
+	int event_fd; /* of a driven worker (worker/fd.c); -1 until the application asks for it */
 
 	struct apus_dp_worker_config config;
 	struct apus_dp_news news_readers, news_writers;
 	struct apus_dp_reader
-		*ask_first; /* while a turn adopts: by `ask_next`, whose filters have changed */
+		*ask_first; /* readers whose filters a snapshot has just changed; by `ask_next` */
 
 	struct apus_dp_wheel wheel;
-	/* Of application threads that publish and take; under the turn. */
+	/* Of application threads that publish and take; under the worker lock. */
 	alignas(APUS_LINE_BYTES) struct apus_quick_clock clock;
 	struct apus_dp_pack pack;
 	struct apus_dp_journal journal;
@@ -191,11 +192,11 @@ struct apus_dp_worker {
 	struct apus_dp_noted noted;
 	int rx_burst; /* datagrams to take at once, by the size and work of the latest */
 
-	/* A take has received for other readers: who visits those when a poll finds work must
-	 * hear. */
+	/* A take has received for other readers. The next poll must report work, so that the application
+	 * visits them. */
 	bool has_untold_work;
 
-	struct apus_dp_registry readers, writers; /* under the turn */
+	struct apus_dp_registry readers, writers; /* under the worker lock */
 	const struct apus_dp_upcalls *upcalls;
 	_Atomic bool has_group_news;   /* a reader's group mode has changed; control clears it */
 	struct apus_dp_merger *merger; /* flow/mirror.h; NULL with one path */
@@ -224,7 +225,7 @@ struct apus_dp_worker {
 	struct apus_mono net_looked; /* when the network was last looked at */
 	int64_t empty_look_ns;       /* what such a look has taken that found nothing */
 
-	/* Assertions of liveliness: control appends, whoever takes the turn takes out. */
+	/* Assertions of liveliness: control appends them, and the holder of the worker lock removes them. */
 	struct apus_dp_pulse pulses[APUS_DP_PULSES];
 
 	/* MANUAL_BY_PARTICIPANT writers of this worker: writer/status.c. */
@@ -240,7 +241,7 @@ struct apus_dp_worker {
 		listened_ns; /* when its thread last went to call them; for worker/backstop.c */
 	bool listen_missed; /* it could not call them, and will be woken when it can; its thread's */
 
-	/* What a call decodes on the way, e.g. apus_write_cdr() to check it. The turn's. */
+	/* What a call decodes on the way, e.g. apus_write_cdr() to check it. Under the worker lock. */
 	void *scratch;
 	size_t scratch_bytes;
 
@@ -261,7 +262,7 @@ struct apus_dp_worker {
 	int bells_fd;         /* shm/bell.h; negative without has_bells */
 	int timer_fd;         /* wakes a waiter that has the descriptor or stands in; or negative */
 	int64_t timer_due_ns; /* what it is armed for; INT64_MAX: nothing */
-	/* worker/sleep.c; under the turn. The two sets are negative until the thread first sleeps. */
+	/* worker/sleep.c; under the worker lock. The two sets are negative until the thread first sleeps. */
 	int inputs_fd;           /* epoll set of the queue and the doorbells */
 	int gate_fd;             /* epoll set of inputs_fd, which the worker thread sleeps on */
 	int stand_in_fd;         /* eventfd of the thread that receives meanwhile; negative: none */
@@ -282,7 +283,7 @@ struct apus_dp_worker {
 	} shm_index[APUS_DP_BITMAPS_MAX];
 };
 
-/** Applies an event of the calling thread to the worker's poller. Under the turn. */
+/** Applies an event of the calling thread to the worker's poller. Under the worker lock. */
 static APUS_ALWAYS_INLINE void apus_dp_worker_note(struct apus_dp_worker *worker,
 						   enum apus_dp_poller_event event,
 						   struct apus_mono now)
@@ -318,7 +319,7 @@ apus_dp_pulse_bucket(const struct apus_dp_worker *worker, const struct apus_pref
 	return &worker->by_pulse[apus_guid_hash(&key) & worker->by_writer_mask];
 }
 
-/** Makes the scratch memory at least so large; what was in it is gone. Under the turn, when an endpoint is made.
+/** Makes the scratch memory at least so large; what was in it is gone. Under the worker lock, when an endpoint is made.
  *  Returns 0 or APUS_ENOMEM (it stays as it was). */
 int apus_dp_worker_reserve_scratch(struct apus_dp_worker *worker, size_t bytes);
 /** True on a spawned worker's thread: a callback there must not wait for that thread. */
@@ -338,10 +339,10 @@ void apus_dp_worker_set_gate(struct apus_dp_worker *worker, bool is_muted);
 void apus_dp_worker_mute(struct apus_dp_worker *worker);
 /** Ends a sleep; any thread. */
 void apus_dp_worker_wake(struct apus_dp_worker *worker);
-/** Extends the tables of endpoints if they are full and may grow; under the turn. Without memory
+/** Extends the tables of endpoints if they are full and may grow; under the worker lock. Without memory
  *  the worker stays full. */
 void apus_dp_worker_make_room(struct apus_dp_worker *worker);
-/** True if it has endpoint_max endpoints; under the turn. */
+/** True if it has endpoint_max endpoints; under the worker lock. */
 bool apus_dp_worker_is_full(const struct apus_dp_worker *worker);
 
 /** Finds a reader by entity id. Returns NULL if the reader is not this worker's. */

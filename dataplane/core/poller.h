@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Who polls a worker next. Only apus_dp_poller_after() changes this state. Packing, the takes, the write rings, the
+ * Which thread polls a worker next. Only apus_dp_poller_after() changes this state. Packing, the takes, the write rings, the
  * waits and the control thread's backstop read it. docs/internals/architecture.md has the table.
  */
 #ifndef APUS_DATAPLANE_CORE_POLLER_H
@@ -112,7 +112,7 @@ apus_dp_poller_after(struct apus_dp_poller p, enum apus_dp_poller_event event, u
 	return p;
 }
 
-/** Who polls next at `now`, when a loop may have expired. */
+/** The thread that polls next at `now`, when a loop may have expired. */
 static APUS_ALWAYS_INLINE enum apus_dp_poller_kind apus_dp_poller_at(const struct apus_dp_poller *p,
 								     struct apus_mono now)
 {

@@ -108,9 +108,9 @@ static inline uint64_t apus_dp_shm_filter_word(const uint8_t signature[16])
 	return word;
 }
 
-/** True if the record with this number, which the reader has seen, was judged by this filter. */
-static inline bool apus_dp_shm_is_judged(const struct apus_dp_shm_page *page,
-					 const uint8_t signature[16], apus_seq seq)
+/** True if the record with this number, which the reader has seen, was evaluated with this filter. */
+static inline bool apus_dp_shm_is_evaluated(const struct apus_dp_shm_page *page,
+					    const uint8_t signature[16], apus_seq seq)
 {
 	const uint64_t word = apus_dp_shm_filter_word(signature);
 

@@ -2,7 +2,7 @@
 /*
  * The short form of a predicate. A program has one if its fields lie at fixed places in front of, in or
  * behind at most one string, and if its tests are intervals or equalities with short texts. The short
- * form gives the verdicts of its program, also for malformed payloads, in about a third of the
+ * form gives the results of its program, also for malformed payloads, in about a third of the
  * instructions. Only predicate.c uses it.
  */
 #ifndef APUS_DATAPLANE_PREDICATE_QUICK_H

@@ -230,7 +230,7 @@ static int open_both(struct bond_queue *b, struct apus_dp_queue_config *config, 
 	return 0;
 }
 
-/* Nobody waits for a side that has lost its link. */
+/* A side that has lost its link does not count. */
 static bool bond_has_unsent(struct apus_dp_queue *q)
 {
 	const struct bond_queue *b = of(q);

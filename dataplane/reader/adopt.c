@@ -278,7 +278,7 @@ static void adopt_filter(struct apus_dp_reader *r, const struct apus_dp_reader_s
 		s->net.kept = 0; /* see begin_match(); so_does_one_that_is_set_later */
 		s->net.window.is_excused = true;
 		apus_dp_tally_refilter(s);
-		/* The writer has judged by the old filter
+		/* The writer has evaluated the old filter
 		 * (a_partial_sample_meets_the_new_filter). */
 		for (struct apus_dp_assembly *a = s->net.assemblies; a; a = a->next)
 			a->sample.arrival.filter_word = APUS_DP_FILTER_UNKNOWN;

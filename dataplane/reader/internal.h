@@ -178,8 +178,8 @@ static APUS_ALWAYS_INLINE void apus_dp_reader_find_noted(struct apus_dp_reader *
 /* ---- loss.c: the fast paths ----------------------------------------------------------------- */
 
 /** Follows the booking of a loss, of a match or with NULL of none. */
-static inline void apus_dp_reader_tell_loss(struct apus_dp_reader *r,
-					    struct apus_dp_reader_state *s)
+static inline void apus_dp_reader_report_loss(struct apus_dp_reader *r,
+					      struct apus_dp_reader_state *s)
 {
 	apus_dp_watched_tell(&r->watched, APUS_STATUS_SAMPLE_LOST);
 	if (r->member)
@@ -197,7 +197,7 @@ static inline void apus_dp_reader_book_lost(struct apus_dp_reader *r,
 		return;
 	apus_dp_count_loss(&r->inbox.counters, APUS_DP_LOST_ON_THE_WAY,
 			   count < room ? count : room);
-	apus_dp_reader_tell_loss(r, s);
+	apus_dp_reader_report_loss(r, s);
 }
 
 /** The same for durable/, whose samples may come through any match. */

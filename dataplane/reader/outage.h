@@ -5,7 +5,7 @@
  * between the two matches as lost.
  *
  * If the writer's match has lasted, its tallies still tell which of those numbers passed the reader's filter. Otherwise
- * nobody has applied the filter to them, and they all count.
+ * the filter was never applied to them, and they all count.
  *
  * All calls need the worker lock.
  */

@@ -6,7 +6,7 @@
 
 /* A stalled ring is drained again when the history has this much room, or a quarter of its size. */
 #define ROOM_ENOUGH 32
-/* Promises of room lapse after this time, because their writers may have nothing to send. */
+/* Promises of room expire after this time, because their writers may have nothing to send. */
 #define PROMISE_NS (100 * APUS_NS_PER_MS)
 /* With more writers, not every take is worth a pass over them. */
 #define FEW_WRITERS 4
@@ -120,7 +120,7 @@ static uint32_t share_of_round(const struct apus_dp_reader *r, struct apus_mono 
 }
 
 /* The writers get room in turns, whatever their route. A turn ends when the writer has got more than a little,
- * or when the promises lapse (scene reader/room-in-turns). A second promise of the same room is no turn. */
+ * or when the promises expire (scene reader/room-in-turns). A second promise of the same room is no turn. */
 void apus_dp_reader_ask_again(struct apus_dp_reader *reader, uint32_t taken, struct apus_mono now)
 {
 	const bool lapses = reader->match_count > 1 &&

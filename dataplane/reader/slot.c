@@ -84,7 +84,7 @@ static bool may_borrow_more(const struct apus_dp_reader_state *s)
 	       borrowed_from(s->shm) < s->shm->lend_max;
 }
 
-/* A memory image needs no parsing, so it is safe whatever its writer does to it. */
+/* A native sample needs no parsing, so it is safe whatever its writer does to it. */
 static bool may_stay(const struct apus_dp_reader *r, const uint8_t *payload, uint32_t bytes)
 {
 	struct apus_wire_cdr cdr;

@@ -93,7 +93,7 @@ void apus_dp_reader_too_large(struct apus_dp_reader_state *s, size_t bytes)
 	s->damaged = true;
 	apus_counter_add(&r->counters.too_large, 1);
 	apus_dp_count_loss(&r->inbox.counters, APUS_DP_LOST_TOO_LARGE, 1);
-	apus_dp_reader_tell_loss(r, s);
+	apus_dp_reader_report_loss(r, s);
 	if (warns(r, APUS_DP_REFUSED_NOT))
 		apus_warn(
 			"reader \"%s\": dropped a sample of %zu bytes, more than max_sample_bytes "
@@ -127,7 +127,7 @@ void apus_dp_reader_malformed(struct apus_dp_reader_state *s)
 
 	s->damaged = true;
 	apus_dp_count_loss(&r->inbox.counters, APUS_DP_LOST_MALFORMED, 1);
-	apus_dp_reader_tell_loss(r, s);
+	apus_dp_reader_report_loss(r, s);
 	if (warns(r, APUS_DP_REFUSAL_KINDS))
 		apus_warn("reader \"%s\": dropped a sample of the %swriter " APUS_GUID_FORMAT
 			  " that does not fit the type%s",

@@ -91,7 +91,7 @@ int apus_dp_inbox_match(struct apus_dp_inbox *inbox, uint32_t slot, const struct
 
 /* ---- rare parts of the steps ---------------------------------------------------------------- */
 
-/* An owner that has lapsed or missed the deadline holds nothing. */
+/* An owner that has lost its liveliness or missed the deadline holds nothing. */
 static bool takes_ownership(struct apus_dp_inbox *inbox, struct apus_dp_instance *i, uint32_t slot,
 			    struct apus_mono now)
 {

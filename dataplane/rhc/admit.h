@@ -204,7 +204,7 @@ struct apus_dp_inbox {
 	struct apus_host_clock request_clock;
 	/* Watch lists: the repeat of a sample that was accepted since then is dropped. 0: none come. */
 	struct apus_mono repeats_since;
-	/* Judges a canonical key. NULL unless the reader has a watch list on a member of the key. */
+	/* Evaluates a canonical key. NULL unless the reader has a watch list on a member of the key. */
 	const struct apus_dp_predicate *watch_list;
 	/* Rejects a canonical key if the filter rejects every sample with that key. May be NULL. */
 	const struct apus_dp_predicate *key_filter;

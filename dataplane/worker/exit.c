@@ -109,7 +109,7 @@ static void release(struct apus_dp_worker *w, bool is_first)
 		if (!ring || apus_dp_write_ring_head(ring) >= writer->queued_at_exit)
 			writer->queued_at_exit = 0;
 		apus_dp_writer_release(writer, now);
-		apus_dp_progress_tell(writer, now);
+		apus_dp_progress_announce(writer, now);
 		writer->seq.at_exit = writer->seq.last;
 	}
 	apus_dp_out_flush(&w->out);

@@ -36,8 +36,8 @@ struct context {
 	bool is_for_another;       /* participant, as the latest INFO_DST says */
 	bool evidence;             /* matched traffic addressed to us has been seen, from: */
 	struct apus_prefix evident;
-	/* The writer of the latest submessage, for the next is mostly of the same. Matches change when a turn
-	 * begins, not within a datagram. eid 0: none. */
+	/* The writer of the latest submessage, because the next one mostly has the same. Matches change when the worker lock
+	 * is taken, not within a datagram. eid 0: none. */
 	struct apus_eid writer_eid;
 	struct apus_guid writer;
 	struct apus_dp_reader_state *found; /* its first state */
@@ -193,7 +193,7 @@ static void on_spdp(struct context *c, const struct apus_wire_data *data)
 	}
 }
 
-/* SPDP comes from anybody; a Discovery Server is matched, too, and what it tells of others is heard in order. */
+/* SPDP comes from anybody; a Discovery Server is matched, too, and its announcements of others are received in order. */
 static bool spdp_is_matched(const struct context *c)
 {
 	struct apus_guid writer = source_guid(c, (struct apus_eid){EID_SPDP_WRITER});
@@ -479,7 +479,7 @@ static APUS_ALWAYS_INLINE bool is_due_at(struct context *c, struct subject subje
 	return is_wanted;
 }
 
-/* The runs of a BURST are judged one by one. */
+/* The runs of a BURST are evaluated one by one. */
 static APUS_NOINLINE bool is_due(struct context *c, const struct apus_wire_submessage *m)
 {
 	if (m->id == APUS_WIRE_INFO_TS || m->id == APUS_WIRE_INFO_DST ||

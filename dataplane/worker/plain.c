@@ -64,7 +64,7 @@ static void on_arrival(struct apus_dp_plain_queue *queue)
 int apus_dp_plain_poll(struct apus_dp_worker *worker, struct apus_mono now)
 {
 	struct apus_dp_plain *p = worker->plain_ports->shared;
-	/* A loop that receives by itself needs no second poll, and nobody reads the result of a worker's thread. */
+	/* A loop that receives by itself needs no second poll, and a worker's thread ignores the result. */
 	const bool is_wanted = p->watched_count || !(p->was_polled || worker->spawned);
 	int count = 0;
 

@@ -47,7 +47,7 @@ void apus_dp_publisher_add(struct apus_dp_writer *w);
 void apus_dp_publisher_remove(struct apus_dp_writer *w);
 
 /** Begins a coherent set of the publisher's writers; calls nest. Returns 0, APUS_EQOS (it offers none),
- *  APUS_ELIMIT. This and what follows: under the worker's turn. */
+ *  APUS_ELIMIT. This and what follows: under the worker lock. */
 int apus_dp_publisher_begin(struct apus_dp_publisher *publisher);
 /** Ends one; with the outermost the set is complete. Returns 0, APUS_EINVAL (none is begun). */
 int apus_dp_publisher_end(struct apus_dp_publisher *publisher, struct apus_wall source,

@@ -11,7 +11,8 @@ void apus_dp_journal_close(struct apus_dp_worker *worker, struct apus_mono now)
 	apus_dp_journal_send(worker, now);
 	if (is_urgent && worker->out.count)
 		apus_dp_out_send(&worker->out);
-	worker->out.is_urgent |= is_urgent; /* the caller's turn still ends the holding */
+	worker->out.is_urgent |=
+		is_urgent; /* the caller's release of the lock still ends the holding */
 	apus_dp_journal_book(&worker->journal, now);
 }
 

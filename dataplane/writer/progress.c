@@ -5,9 +5,9 @@
 #include "dataplane/writer/log.h"
 #include "dataplane/writer/send/sender.h"
 
-/* A publisher tells at most this often. The last samples of a burst can wait so long at a subscriber. */
+/* A publisher announces its progress at most this often. The last samples of a burst can wait so long at a subscriber. */
 #define INTERVAL_NS (250 * APUS_NS_PER_US)
-/* Every writer tells, so many of them need a longer interval. Otherwise each write would find it over. */
+/* Every writer announces, so many of them need a longer interval. Otherwise each write would find it over. */
 #define WRITER_INTERVAL_NS (8 * APUS_NS_PER_US)
 /* The interval doubles up to this while a reader in shared memory is behind. */
 #define RETRY_MAX_NS (32 * APUS_NS_PER_MS)
@@ -49,7 +49,7 @@ static void send_progress(struct apus_dp_writer *w, const struct apus_dp_writer_
 }
 
 /* Returns false if the reader has yet to be told enough. */
-static bool tell(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
+static bool announce(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 {
 	const apus_seq progress = progress_of(w);
 
@@ -68,7 +68,7 @@ static bool tell(struct apus_dp_writer *w, struct apus_dp_writer_state *s)
 	return progress >= needed_of(w);
 }
 
-static void tell_all(struct apus_dp_writer *w, struct apus_mono now)
+static void announce_all(struct apus_dp_writer *w, struct apus_mono now)
 {
 	struct apus_dp_publisher *g = w->config.publisher;
 	bool is_done = true;
@@ -77,7 +77,7 @@ static void tell_all(struct apus_dp_writer *w, struct apus_mono now)
 		return;
 	for (struct apus_dp_writer *member = g->order.first; member; member = member->order.next)
 		APUS_DP_EACH_MATCH (s, member)
-			is_done &= tell(member, s);
+			is_done &= announce(member, s);
 	g->order.told_at = now;
 	apus_dp_wheel_cancel(&w->worker->wheel, &g->order.timer);
 	if (is_done)
@@ -86,15 +86,16 @@ static void tell_all(struct apus_dp_writer *w, struct apus_mono now)
 	apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer, next_round(g, g->order.retry_ns));
 }
 
-void apus_dp_progress_tell(struct apus_dp_writer *w, struct apus_mono now)
+void apus_dp_progress_announce(struct apus_dp_writer *w, struct apus_mono now)
 {
 	if (w->config.publisher && apus_dp_timer_armed(&w->config.publisher->order.timer))
-		tell_all(w, now);
+		announce_all(w, now);
 }
 
 static void on_timer(struct apus_dp_timer *timer, struct apus_mono now)
 {
-	tell_all(APUS_CONTAINER_OF(timer, struct apus_dp_publisher, order.timer)->order.first, now);
+	announce_all(APUS_CONTAINER_OF(timer, struct apus_dp_publisher, order.timer)->order.first,
+		     now);
 }
 
 apus_seq apus_dp_progress_number(struct apus_dp_writer *w, apus_seq seq)
@@ -111,7 +112,7 @@ apus_seq apus_dp_progress_number(struct apus_dp_writer *w, apus_seq seq)
 	w->order.newest_group_seq = ++g->group_seq;
 	g->order.retry_ns = 0;
 	if (!apus_mono_before(now, due))
-		tell_all(w, now);
+		announce_all(w, now);
 	else if (g->order.first)
 		apus_dp_wheel_arm_by(&w->worker->wheel, &g->order.timer, due);
 	return g->group_seq;
@@ -155,7 +156,7 @@ void apus_dp_progress_leave(struct apus_dp_writer *w, struct apus_mono now)
 
 	if (!g)
 		return;
-	apus_dp_progress_tell(w, now);
+	apus_dp_progress_announce(w, now);
 	if (w->order.link) {
 		APUS_DLIST_REMOVE(w, order.next, order.link);
 		w->order.link = NULL;
@@ -167,7 +168,7 @@ void apus_dp_progress_leave(struct apus_dp_writer *w, struct apus_mono now)
 		apus_dp_wheel_cancel(&w->worker->wheel, &g->order.timer);
 }
 
-/* Tells the progress in front of the reader's next change. That change may wait behind the backlog of another
+/* Announces the progress in front of the reader's next change. That change may wait behind the backlog of another
  * reader at the address, which in turn waits for this reader (ordered/joiner-beside-backlog, ordered/filtered-beside-backlog). */
 static void send_reached(struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			 struct apus_mono now)

@@ -140,7 +140,7 @@ static void name_filter(const struct apus_dp_writer *w, const struct apus_dp_wri
 	if (word == s->host.shm->filter)
 		return;
 	s->host.shm->filter = word;
-	/* Release, pairs with apus_dp_shm_is_judged(), and orders the relaxed store. */
+	/* Release, pairs with apus_dp_shm_is_evaluated(), and orders the relaxed store. */
 	apus_shm_store(&s->host.shm->page->filter_from, (uint64_t)w->seq.sent + 1, relaxed);
 	apus_shm_store(&s->host.shm->page->filter, word, release);
 }

@@ -40,7 +40,7 @@ static apus_seq acknowledged(const struct apus_dp_writer *w, const struct apus_d
 
 /* A full reader takes nothing, so a reader that stands still is probed, and its worker woken to answer.
  * The probes count as reminders do on the network (demote.c). Their token is the start of the silence. */
-static void judge_silence(struct apus_dp_writer *w, struct apus_dp_writer_state *s, bool further,
+static void check_silence(struct apus_dp_writer *w, struct apus_dp_writer_state *s, bool further,
 			  struct apus_mono now)
 {
 	struct apus_dp_writer_silence *q = &s->silence;
@@ -87,7 +87,7 @@ void apus_dp_writer_look_at_shm(struct apus_dp_writer *w, struct apus_mono now)
 		apus_dp_writer_owing_acked(w, s, apus_seq_max(before, acknowledged(w, s)));
 		if (s->acked > before)
 			s->acked_at = now;
-		judge_silence(w, s, s->acked > before, now);
+		check_silence(w, s, s->acked > before, now);
 		is_waiting |= s->acked < w->seq.sent;
 	}
 	apus_dp_writer_flush_logs(w);

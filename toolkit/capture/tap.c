@@ -418,7 +418,7 @@ static void merge_original(struct tap *t, struct source *s, const struct apus_ra
 {
 	struct recorded_origin *o;
 
-	/* The reader passes on only the first copy of a stream's event, whoever sends it. */
+	/* The reader passes on only the first copy of a stream's event, whichever writer sends it. */
 	if (tag & APUS_FEED_VALUE && tag & APUS_FEED_FLAG_LIVE &&
 	    !(tag & APUS_FEED_FLAG_EVENT && apus_guid_is_stream(&original->writer)))
 		return;

@@ -143,7 +143,7 @@ bool parts_probe(const char *path, uint32_t number, struct part_facts *facts_out
 	facts_out->is_empty = facts_out->status.st_size == 0;
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0) {
-		facts_out->is_recording = true; /* whoever reads it reports the error */
+		facts_out->is_recording = true; /* its reader reports the error */
 		return errno != ENOENT;
 	}
 	count = read(fd, bytes, sizeof(bytes) - 1);

@@ -10,7 +10,7 @@
 #define LATE_NS     (20 * NS_PER_MS)
 #define MTU_PROBES  64
 #define SIZES       512
-/* A link that would need longer for all round trips is judged by a fifth of them. */
+/* A link that would need longer for all round trips is evaluated on a fifth of them. */
 #define QUALITY_NS (5 * NS_PER_SEC)
 /* A port that cannot read the NIC's clock learns it from so much traffic, while it polls without pause. */
 #define CLOCK_NS (600 * NS_PER_MS)

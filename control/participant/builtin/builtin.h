@@ -27,7 +27,8 @@ enum apus_ctl_builtin {
 struct apus_ctl_type_lookup_counters {
 	struct apus_counter asked;    /**< requests sent */
 	struct apus_counter answered; /**< requests answered */
-	struct apus_counter withheld; /**< not answered: a stranger, or one that asks too much */
+	struct apus_counter
+		withheld; /**< not answered: an unknown peer, or one that sends too many requests */
 };
 
 struct apus_ctl_builtin_pair {
@@ -56,8 +57,9 @@ struct apus_ctl_builtins {
 	uint32_t block_count;
 	struct apus_mono round_began; /* the time of the datagrams being handled */
 	struct apus_mono recheck_due; /* see recheck.h; 0: none. Under the participant's lock. */
-	struct apus_counter malformed_records;    /* discovery samples that did not decode */
-	char other_tag[APUS_WIRE_NAME_BYTES + 1]; /* the last domain tag heard that is not ours */
+	struct apus_counter malformed_records; /* discovery samples that did not decode */
+	char other_tag[APUS_WIRE_NAME_BYTES +
+		       1]; /* the last domain tag received that is not ours */
 	bool has_other_tag;
 
 	/* security_rights.c */
@@ -94,14 +96,14 @@ struct apus_ctl_builtins {
 	} refilter;
 };
 
-/** alive.c: another participant asserted its writers. Under lock and control turn. */
+/** alive.c: another participant asserted its writers. Under the participant's and the control worker's lock. */
 void apus_ctl_domain_on_alive(struct apus_participant *p,
 			      const struct apus_wire_liveliness *message, struct apus_mono now);
 /** A writer with a finite lease has been created. Under lock. */
 void apus_ctl_domain_alive_add(struct apus_participant *p, const struct apus_writer *w);
 /** Such a writer has been deleted. Under lock. */
 void apus_ctl_domain_alive_remove(struct apus_participant *p);
-/** Sends what is due; returns when to call again. Under lock and control turn. */
+/** Sends what is due; returns when to call again. Under the participant's and the control worker's lock. */
 struct apus_mono apus_ctl_domain_alive_turn(struct apus_participant *p, struct apus_mono now);
 
 /** builtin.c: creates the built-in endpoints on the control worker, and removes them. */
@@ -117,7 +119,7 @@ struct apus_ctl_discovery_ops apus_ctl_domain_ops(struct apus_participant *p);
 void apus_ctl_domain_await_room(struct apus_participant *p, bool is_writer);
 /** Sends the records of writers, or readers, that wait for more to join them. Under lock. */
 void apus_ctl_domain_send_records(struct apus_participant *p, bool is_writer);
-/** Callbacks of the control worker. Under lock and the control turn. */
+/** Callbacks of the control worker. Under the participant's and the control worker's lock. */
 void apus_ctl_domain_evidence(void *user, const struct apus_prefix *source, uint32_t bytes,
 			      bool proved, struct apus_mono now);
 bool apus_ctl_domain_may_send(void *user, const struct apus_prefix *dest, uint32_t bytes);
@@ -126,7 +128,7 @@ bool apus_ctl_domain_may_hear(void *user, const struct apus_prefix *source,
 			      const struct apus_dp_addr *from);
 
 /** types.c: the store of types and the TypeLookup service. Under lock; but for the first two, with the
- *  control turn. apus_ctl_domain_types_turn() returns when it has something to do again. */
+ *  control worker's lock. apus_ctl_domain_types_turn() returns when it has something to do again. */
 int apus_ctl_domain_open_types(struct apus_participant *p);
 bool apus_ctl_domain_reserve_types(struct apus_participant *p, uint32_t participant_slots);
 void apus_ctl_domain_close_types(struct apus_participant *p);
@@ -144,7 +146,7 @@ bool apus_ctl_domain_explain_types(void *user, const struct apus_wire_endpoint_r
 bool apus_ctl_domain_is_fetching(struct apus_participant *p,
 				 const struct apus_wire_endpoint_record *writer,
 				 const struct apus_wire_endpoint_record *reader, bool wants_names);
-/** Makes a local type known to those who ask. Returns as apus_ctl_types_add_local(). */
+/** Makes a local type available to TypeLookup requests. Returns as apus_ctl_types_add_local(). */
 int apus_ctl_domain_add_type(struct apus_participant *p, const struct apus_type *type);
 /** Notes in a new local record what depends on the peer, after its type was added. The record's
  *  traits are those that its QoS allows, before, and those that it has, after. Under lock. */

@@ -71,7 +71,7 @@ static void end_job(struct apus_participant *p, struct apus_ctl_repeat_job **lin
 	free(job);
 }
 
-/* A reader that has let its matches expire waits for nobody, so its record may no longer list all the keys
+/* A reader that has let its matches expire waits for no writer, so its record may no longer list all the keys
  * that it has added since the `known` additions. */
 static bool has_missed_additions(const struct apus_ctl_endpoint *reader, uint64_t known)
 {

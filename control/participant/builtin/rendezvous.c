@@ -130,7 +130,7 @@ static void put_text(struct apus_wire_plist_writer *w, uint16_t pid, const char 
 	apus_wire_plist_close_param(w);
 }
 
-/* Interop: a server tells only of participants that have an endpoint. It gets one that reveals nothing. */
+/* Interop: a server announces only participants that have an endpoint. It gets one that reveals nothing. */
 static void put_marker(const struct apus_participant *p, struct apus_wire_builder *b)
 {
 	const struct apus_eid eid = {APUS_CTL_EID_SUBSCRIPTIONS_WRITER};

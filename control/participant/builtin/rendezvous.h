@@ -22,7 +22,7 @@ void apus_ctl_rendezvous_announce(struct apus_participant *p, const struct apus_
 bool apus_ctl_rendezvous_receive(void *user, const struct apus_prefix *source,
 				 const struct apus_wire_submessage *m,
 				 const struct apus_dp_addr *from);
-/** A validated server tells of a participant, or with a NULL record of its end. */
+/** A validated server announces a participant, or with a NULL record its end. */
 void apus_ctl_rendezvous_note(struct apus_participant *p, const struct apus_prefix *prefix,
 			      const struct apus_wire_participant_record *record);
 /** Calls `announce` for the participants that are still unknown. Returns when to call again. */

@@ -68,9 +68,9 @@ int apus_ctl_domain_compile(const struct apus_participant *p, const struct apus_
 	return rc == 0 ? 0 : apus_ctl_filter_report(rc, expression, error);
 }
 
-/* Shows a worker the present epoch by a turn of ours, so that a sleeping or driven one adopts new matches
- * at once. Somebody else's turn may have begun before the publication, and the worker's thread may be
- * asleep, or about to sleep at the end of that turn: then it is told to take another. */
+/* Shows a worker the present epoch by taking its lock, so that a sleeping or driven worker applies new matches
+ * at once. Another thread may have taken the lock before the publication, and the worker's thread may be
+ * asleep or about to sleep. That thread is then woken for another poll. */
 static void show(struct apus_dp_worker *worker)
 {
 	if (apus_dp_worker_try_turn(worker))

@@ -44,7 +44,7 @@ void apus_ctl_reclaim_open(struct apus_participant *p)
 	p->budget.reclaim = apus_ctl_reclaim_memory;
 	p->value_budget.parent = &p->budget;
 	p->value_budget.may_overdraw = true;
-	/* Outside ROS, readers that nobody reads leave most of the budget, however many they are. */
+	/* Outside ROS, unread readers leave most of the budget, however many they are. */
 	apus_budget_init_part(&p->backlog_budget, &p->budget,
 			      p->budget.limit_bytes / 8 * (p->config.reader_has_ros_rules ? 6 : 3));
 }

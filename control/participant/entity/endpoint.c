@@ -187,7 +187,7 @@ struct apus_guid apus_ctl_next_guid(struct apus_participant *p, uint32_t *last, 
 	return apus_guid_make(&p->prefix, eid);
 }
 
-/* The type is known first, because whoever hears of the endpoint may ask for it. */
+/* The type is known first, because a peer that discovers the endpoint may request it. */
 int apus_ctl_announce(struct apus_participant *p, struct apus_wire_endpoint_record *record,
 		      const struct apus_ctl_local *local, struct apus_ctl_endpoint **endpoint_out)
 {

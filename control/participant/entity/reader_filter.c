@@ -163,8 +163,8 @@ static int refilter_record(struct apus_participant *p, struct apus_reader *r,
 	return rc;
 }
 
-/* Makes a filtered reader judge arrivals by a predicate ahead of its snapshot. Returns the previous one. */
-static const void *judge_arrivals_by(struct apus_reader *r, const void *predicate)
+/* Makes a filtered reader evaluate a predicate on arrivals ahead of its snapshot. Returns the previous one. */
+static const void *filter_arrivals_by(struct apus_reader *r, const void *predicate)
 {
 	const void *previous;
 
@@ -197,14 +197,14 @@ static int install_filter(struct apus_participant *p, struct apus_reader *r,
 	}
 	/* A writer sends the value of an added key once, and may do so before the snapshot is out. */
 	if (adds_keys)
-		previous = judge_arrivals_by(r, reserved->predicate);
+		previous = filter_arrivals_by(r, reserved->predicate);
 	apus_dp_worker_take_turn(p->control);
 	rc = apus_ctl_discovery_change_local(p->discovery, p->scratch, r->endpoint->generation + 1);
 	apus_ctl_refilter_begin(p, r->endpoint, additions);
 	apus_dp_worker_end_turn(p->control);
 	if (rc < 0) {
 		if (adds_keys)
-			(void)judge_arrivals_by(r, previous);
+			(void)filter_arrivals_by(r, previous);
 		apus_ctl_publisher_cancel_filter(p->publisher, reserved);
 		return rc;
 	}

@@ -374,7 +374,7 @@ static struct apus_dp_predicate *swap_by_key(struct apus_reader *r, struct apus_
 	return previous;
 }
 
-/* The reader needs the new list when it adopts the filter, to forget the other instances. */
+/* The reader needs the new list when it applies the filter, to forget the other instances. */
 static int64_t install_keys(struct apus_reader *r, struct keys keys)
 {
 	struct apus_dp_predicate *other = NULL;

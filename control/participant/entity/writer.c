@@ -69,7 +69,7 @@ static void configure_writer(struct apus_participant *p, struct apus_writer *w,
 	apus_ctl_writer_limits(p, w, o, c);
 }
 
-/* Touching its slots is most of what an endpoint takes to make, and nobody knows of it yet: the
+/* Touching its slots is most of what an endpoint takes to make, and no other thread knows of it yet: the
  * lock is let go meanwhile, so that discovery goes on. */
 static int prepare_writer(struct apus_participant *p, struct apus_writer *w,
 			  const struct apus_dp_writer_config *c)
@@ -250,7 +250,7 @@ int apus_ctl_writer_create(struct apus_participant *participant,
 	w->publisher = options->publisher;
 	w->representation = (uint8_t)apus_ctl_representation_of(&qos);
 	w->fixed = apus_wire_fixed_of(w->type, w->representation);
-	/* Relaxed: nobody else knows it yet. */
+	/* Relaxed: no other thread knows it yet. */
 	atomic_store_explicit(&w->autodispose, qos.autodispose, memory_order_relaxed);
 	w->own_representations = qos.representation_count > 0;
 	w->max_blocking_ns = qos.max_blocking_ns;

@@ -59,7 +59,7 @@ bool apus_ctl_domain_allows(const struct apus_participant *p, const struct apus_
 bool apus_ctl_domain_excludes_networks(const struct apus_participant *p);
 /** Fills p->self from what is configured and where we are reachable now. */
 void apus_ctl_domain_make_self(struct apus_participant *p);
-/** Follows what has become of the interfaces, if anything. Under lock, no turn held. */
+/** Follows what has become of the interfaces, if anything. Under lock, with no worker lock held. */
 void apus_ctl_domain_follow_net(struct apus_participant *p);
 /** Where an endpoint of this worker is reachable, if the participant's default does not say so already.
  *  `reader` is NULL for a writer. */
@@ -77,7 +77,7 @@ int apus_ctl_domain_check_relay(const struct apus_participant *p, char *why, siz
 int apus_ctl_domain_claim_relayed(struct apus_participant *p, struct apus_dp_queue_config *meta,
 				  struct apus_dp_queue_config *user,
 				  struct apus_dp_queue *queues_out[2], char *why, size_t why_bytes);
-/** Interfaces as configured, of whoever has them. As apus_dp_netif_choose(); warns of absent ones. */
+/** The configured interfaces, of this process or of the I/O daemon. As apus_dp_netif_choose(); warns of absent ones. */
 int apus_ctl_domain_lookup(struct apus_participant *p, char *why, size_t why_bytes,
 			   struct apus_dp_netif found_out[APUS_DP_NETIF_MAX], size_t *count_out);
 /** True if they may have changed since the last call. */
@@ -146,7 +146,7 @@ void apus_ctl_nat_translate(void *user, const struct apus_ctl_endpoint *local,
 void apus_ctl_nat_on_keepalive(struct apus_dp_worker *worker, const struct apus_prefix *source,
 			       uint16_t port, const struct apus_dp_addr *from);
 apus_ctl_prober_fn apus_ctl_nat_probe;
-/** Applies and sends keep-alives, after the turn of discovery at `now`. No worker lock is held. */
+/** Applies and sends keep-alives, after discovery's poll at `now`. No worker lock is held. */
 void apus_ctl_nat_poll(struct apus_participant *p, struct apus_mono now);
 /** Frees the state, once the workers are gone. */
 void apus_ctl_nat_close(struct apus_participant *p);

@@ -2,7 +2,7 @@
 /*
  * Moves the traffic of an Apus peer to the fastest of its networks.
  *
- * In a *race*, the address in use and each other address that the peer is heard from get a PROBE. Traffic moves to an
+ * In a *race*, the address in use and each other address that the peer's datagrams come from get a PROBE. Traffic moves to an
  * address that has answered several races in a row, and whose shortest round trip is clearly shorter.
  *
  * The shortest round trips are kept for as long as the peer announces the addresses. So the queue that our own traffic

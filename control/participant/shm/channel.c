@@ -57,7 +57,7 @@ struct apus_ctl_channel {
 
 /* --- names --------------------------------------------------------------------------------------- */
 
-/* Clients that have only Discovery Servers leave it to those who sees whom. */
+/* For clients that have only Discovery Servers, the servers decide which participants see each other. */
 static uint64_t scope_of(const struct apus_participant *p)
 {
 	const struct apus_ctl_config *c = &p->config;

@@ -77,7 +77,7 @@ static uint64_t burst_of(const struct apus_participant *p, const struct apus_ctl
 static bool may_be_long(const struct apus_participant *p, struct apus_shm_log_shape shape)
 {
 	const struct apus_budget *budget = p->shm->budget;
-	/* A reader that nobody reads must not cost other topics their bursts. */
+	/* An unread reader must not cost other topics their bursts. */
 	const uint64_t backlog_bytes = apus_counter_get(&p->backlog_budget.used_bytes);
 
 	return budget && !apus_ctl_config_is_set(&p->config, &p->config.shm_slots) &&

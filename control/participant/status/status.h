@@ -31,18 +31,18 @@ struct apus_ctl_monitor {
 
 /** listen.c: shows what control knows of an endpoint to everybody. Under lock. */
 void apus_ctl_domain_published(struct apus_ctl_endpoint *endpoint);
-/** Adds a watch to an endpoint, changes its mask or (0) removes it. Takes lock and turn. */
+/** Adds a watch to an endpoint, changes its mask or (0) removes it. Takes the participant's and the worker's lock. */
 void apus_ctl_domain_watch_writer(struct apus_writer *w, struct apus_dp_watch *watch,
 				  uint32_t mask);
 void apus_ctl_domain_watch_reader(struct apus_reader *r, struct apus_dp_watch *watch,
 				  uint32_t mask);
-/** A new endpoint, one of both, joins those that the participant's listener hears of. Returns 0 or APUS_ENOMEM. No
+/** Adds a new writer or reader to the endpoints of the participant's listener. Returns 0 or APUS_ENOMEM. No
  *  lock held. */
 int apus_ctl_domain_listen_begin(struct apus_writer *w, struct apus_reader *r);
 /** One about to be deleted leaves; from here on it is `deaf`. No lock held. */
 void apus_ctl_domain_listen_end(struct apus_participant *p, struct apus_dp_listening **of,
 				bool *deaf);
-/** Calls the listeners that a worker is to call; between its turns. */
+/** Calls the listeners that a worker is to call, between its polls. */
 void apus_ctl_domain_listen(void *user, struct apus_dp_worker *worker);
 /** Warns once if listeners wait for a dispatch that has never come. Returns when to call again. */
 struct apus_mono apus_ctl_domain_listen_turn(struct apus_participant *p, struct apus_mono now);
@@ -56,7 +56,7 @@ void apus_ctl_domain_conditions_end(struct apus_participant *p, struct apus_cond
 
 /**
  * stats.c: a counter file of at most row_max rows, kept until apus_ctl_stats_drop(). Returns 0, APUS_EEXIST
- * (somebody keeps it), APUS_EIO, APUS_ENOMEM, with a sentence in `why`.
+ * (the file is in use), APUS_EIO, APUS_ENOMEM, with a sentence in `why`.
  */
 int apus_ctl_stats_keep(const char *path, uint32_t row_max, char *why, size_t why_bytes,
 			struct apus_ctl_stats_file **file_out,
@@ -74,7 +74,7 @@ struct apus_mono apus_ctl_stats_relay_turn(struct apus_ctl_stats_file *f,
 /** The counter file of a participant, if one is configured. */
 int apus_ctl_domain_stats_open(struct apus_participant *p, char *why, size_t why_bytes);
 void apus_ctl_domain_stats_close(struct apus_participant *p);
-/** Brings it up to date if it is time; returns when to call again. Under lock, no turn held. */
+/** Brings it up to date if it is time; returns when to call again. Under lock, with no worker lock held. */
 struct apus_mono apus_ctl_domain_stats_turn(struct apus_participant *p, struct apus_mono now);
 
 struct apus_dp_relay;
@@ -85,7 +85,7 @@ void apus_ctl_visit_relay(struct apus_dp_relay *relay,
  *  Returns their number. */
 int apus_ctl_domain_visit_port(const struct apus_dp_plugin *plugin, struct apus_dp_port *port,
 			       void (*visit)(const struct apus_stat *, void *), void *user);
-/** info.c: apus_visit_reader_stats() without a turn: what local writers spared the reader may not be
+/** info.c: apus_visit_reader_stats() without the worker lock: what local writers spared the reader may not be
  *  counted yet. */
 int apus_ctl_domain_visit_reader(struct apus_reader *reader,
 				 void (*visit)(const struct apus_stat *, void *), void *user);

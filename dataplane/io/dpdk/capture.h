@@ -13,7 +13,7 @@
 
 #include "dataplane/io/dpdk/port.h"
 
-/** Starts the capture if the settings ask for one. It needs the pairs, and nobody may poll them yet.
+/** Starts the capture if the settings ask for one. It needs the pairs, and no thread may poll them yet.
  *  Returns 0, or an error with a sentence in `why`. Under the list's lock, as is the next. */
 int apus_dpdk_capture_open(struct apus_dp_port *port, char *why, size_t why_bytes);
 /** Writes the rest and frees the capture, if there is one, also after a failed open. */

@@ -30,10 +30,10 @@ const char *apus_dpdk_eal_last_log(void);
 const char *apus_dpdk_eal_first_log(void);
 /** Forgets both. */
 void apus_dpdk_eal_clear_log(void);
-/** Whether the kernel has refused to map some of DPDK's memory for cards. DPDK only logs that,
+/** Whether the kernel has refused to map some of DPDK's memory for NICs. DPDK only logs that,
  *  and hands the memory out all the same. Creation time only. */
 bool apus_dpdk_eal_has_unmapped(void);
-/** No device is left, so DPDK maps all its memory anew for the next card. */
+/** No device is left, so DPDK maps all its memory anew for the next NIC. */
 void apus_dpdk_eal_forget_unmapped(void);
 /** While true, the calling thread asks for something that it can do without. DPDK's complaints are
  *  then logged as information, and a refused mapping does not count. */

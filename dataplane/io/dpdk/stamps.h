@@ -31,7 +31,7 @@ struct apus_dpdk_stamps {
 struct apus_dpdk_stamp {
 	int64_t polled_ns;
 	uint64_t value; /* the NIC's ticks, or the XDP program's time */
-	uint8_t clock;  /* enum apus_dp_timestamps: who took `value` */
+	uint8_t clock;  /* enum apus_dp_timestamps: the clock of `value` */
 };
 
 struct apus_dpdk_time {

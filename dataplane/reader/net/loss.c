@@ -96,7 +96,7 @@ static void end_tallies(struct apus_dp_reader_state *s)
 	apus_dp_reader_note_lost(s);
 }
 
-/* A writer that has never heard of a filter sends no regular tallies
+/* A writer that has never known of a filter sends no regular tallies
  * (a_filter_that_the_writer_never_saw_holds_back_no_loss). */
 /* Another vendor's writer does not say why it skips a number. Unless the reader has asked it to leave samples out,
  * it has replaced or dropped that sample. Discovery needs only the latest records. */
@@ -255,7 +255,7 @@ void apus_dp_worker_note_last(struct apus_dp_worker *worker, const struct apus_g
 	}
 }
 
-/* A window that has heard nothing leaves the bookmark where a log or an earlier match has put it. */
+/* A window that has received nothing leaves the bookmark where a log or an earlier match has put it. */
 static void mark_end(const struct apus_dp_reader_state *s, apus_seq end,
 		     struct apus_dp_ended_match *out)
 {

@@ -38,8 +38,9 @@ struct apus_dp_tallies {
 	struct apus_dp_tally reached;
 	struct apus_dp_tally next;   /* the lowest that is not reached */
 	struct apus_dp_tally latest; /* follows `next`; those in between are not needed */
-	int64_t arrived;      /* since `reached`, of the changes that the writer has counted */
-	apus_seq filter_from; /* the reader's present filter has judged the numbers from here on */
+	int64_t arrived; /* since `reached`, of the changes that the writer has counted */
+	apus_seq
+		filter_from; /* the reader's present filter was applied to the sequence numbers from here on */
 	apus_seq announced_end;   /* the reader wants every number below this one; 0: not known */
 	struct apus_mono matched; /* when the match began; 0 once a tally has come */
 };

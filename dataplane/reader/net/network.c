@@ -179,7 +179,7 @@ static APUS_NOINLINE void set_aside(struct apus_dp_reader_state *s,
 	}
 }
 
-/* The window judges a run by its first sample. Returns how many samples are dealt with, at least one. */
+/* The window accepts or refuses a run by its first sample. Returns how many samples are dealt with, at least one. */
 static APUS_ALWAYS_INLINE uint32_t arrive(struct apus_dp_reader_state *s,
 					  struct apus_dp_sample_run *run,
 					  const struct apus_dp_origin *origin, struct apus_mono now)

@@ -6,7 +6,7 @@
 #include "dataplane/reader/group.h"
 #include "dataplane/reader/shm/record.h"
 
-/* A writer tells its progress unasked. The reader asks if that is overdue, with a pause that doubles. */
+/* A writer announces its progress by itself. The reader requests it if that is overdue, with a pause that doubles. */
 #define ASK_FIRST_NS (1 * APUS_NS_PER_MS)
 #define ASK_MAX_NS   (256 * APUS_NS_PER_MS)
 

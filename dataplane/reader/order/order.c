@@ -29,7 +29,7 @@ static apus_seq passed_by(struct apus_dp_reader_state *s)
 			return INT64_MAX;
 		pass(s, worker->upcalls->passed_locally(w, s->reader));
 	} else if (s->shm) {
-		/* Acquire: pairs with tell() in writer/progress.c, so the log shows the earlier records. */
+		/* Acquire: pairs with announce() in writer/progress.c, so the log shows the earlier records. */
 		const apus_seq told = (apus_seq)apus_shm_load(&s->shm->page->passed, acquire);
 
 		if (told > o->passed && !apus_dp_shm_has_record(s->shm))

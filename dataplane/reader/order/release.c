@@ -14,7 +14,7 @@ static void drop_head(struct apus_dp_reader_state *s)
 	apus_dp_reader_drop_held(&s->reader->held.range_pool, head);
 }
 
-/* The writer sends a refused change again when it hears of room. */
+/* The writer sends a refused change again when the reader reports room. */
 static void request_refused(struct apus_dp_reader_state *s, struct apus_mono now)
 {
 	const bool any_refused = s->reader->room.any_refused;

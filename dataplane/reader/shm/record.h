@@ -167,7 +167,8 @@ static APUS_ALWAYS_INLINE enum apus_dp_filter_word
 apus_dp_record_filter_word(const struct apus_dp_reader_state *s, uint32_t flags, apus_seq seq)
 {
 	return flags & APUS_DP_SHM_PASSED && s->filter_trusted &&
-			       apus_dp_shm_is_judged(s->shm->page, s->reader->filter_signature, seq)
+			       apus_dp_shm_is_evaluated(s->shm->page, s->reader->filter_signature,
+							seq)
 		       ? APUS_DP_FILTER_PASSED
 		       : APUS_DP_FILTER_UNKNOWN;
 }

@@ -34,7 +34,7 @@ bool apus_dp_writer_has_proof(struct apus_dp_writer *writer, const struct apus_g
 	return writer->config.proof_secret && s && apus_dp_is_reliable(s) && !s->net.awaited;
 }
 
-/* Judges a request that names `seq`. The last one had `last_count`, and was served at `heard` (0: never). */
+/* Validates a request that names `seq`. The last one had `last_count`, and was served at `heard` (0: never). */
 static bool is_fresh(struct apus_dp_writer *w, apus_seq seq, uint32_t count, uint32_t last_count,
 		     struct apus_mono heard, struct apus_mono now)
 {
@@ -47,9 +47,9 @@ static bool is_fresh(struct apus_dp_writer *w, apus_seq seq, uint32_t count, uin
 	return false;
 }
 
-/* Neither a challenge nor a number that was written: only somebody who is looking for those says
- * it. They are a wide target, so there is no second attempt. */
-static bool was_never_told(const struct apus_dp_writer *w, apus_seq base)
+/* True if `base` is neither a challenge nor a written sequence number, so the peer is guessing.
+ * The valid numbers are a wide target, so the peer gets no second attempt. */
+static bool is_guessed(const struct apus_dp_writer *w, apus_seq base)
 {
 	return base >= (apus_seq)1 << w->config.proof_bits &&
 	       (base < w->seq.first || base > w->seq.last + 1);
@@ -67,7 +67,7 @@ static bool is_from_reader(const struct apus_dp_writer_state *s, const struct ap
 static bool has_answered(const struct apus_dp_writer *w, struct apus_dp_writer_state *s,
 			 const struct apus_wire_acknack *a, const struct apus_dp_addr *from)
 {
-	/* A reader that has heard no HEARTBEAT sends no bits, base 0 or 1, and no final flag
+	/* A reader that has received no HEARTBEAT sends no bits, base 0 or 1, and no final flag
 	 * (RTPS 2.5 §8.4.15.5). One that never sets that flag is believed at its third ACKNACK. */
 	if (!w->config.proof_secret)
 		return a->final || a->set.num_bits || a->set.base > 1 ||
@@ -199,7 +199,7 @@ unsigned apus_dp_writer_acknack(struct apus_dp_writer *w, const struct apus_guid
 	}
 	if (!s || !apus_dp_sends_acknacks(s))
 		return APUS_DP_ANSWER_NONE;
-	if (apus_dp_writer_unproved(w, s) && was_never_told(w, a->set.base))
+	if (apus_dp_writer_unproved(w, s) && is_guessed(w, a->set.base))
 		s->net.proof.wrong_answers = APUS_DP_WRONG_ANSWERS;
 	/* Over two networks an answer comes twice, and the second copy may be the one from the challenged
 	 * host (one-way-outage/faster-backup). */

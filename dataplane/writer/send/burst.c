@@ -17,7 +17,7 @@ static APUS_ALWAYS_INLINE struct terms terms_for(const struct apus_dp_writer *w,
 {
 	const struct apus_dp_worker *worker = w->worker;
 	const struct apus_dp_writer_state *s = &w->readers.states[target->states[0]];
-	/* A path with a small MTU may divide a sample above one piece, and a device may send one in place. */
+	/* A path with a small MTU may divide a sample above one fragment on the wire, and a device may send one in place. */
 	const uint32_t copied =
 		w->attached.region ? APUS_DP_OUT_COPY_BYTES : APUS_WIRE_RECORD_BYTES_MAX;
 	const uint32_t whole = MIN(worker->out.mtu.piece_bytes, worker->config.fragment_bytes);

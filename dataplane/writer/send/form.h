@@ -49,7 +49,7 @@ static inline struct apus_dp_formed apus_dp_writer_formed(struct apus_dp_writer 
 const uint8_t *apus_dp_writer_fast_key_hash(struct apus_dp_writer *w, const struct apus_dp_entry *e,
 					    uint16_t form, const uint8_t *otherwise);
 
-/** True if one message cannot serve all who listen at a destination. */
+/** True if one message cannot serve all readers at a destination. */
 bool apus_dp_writer_needs_each(const struct apus_dp_writer *w, const struct apus_dp_destination *d,
 			       uint32_t slot);
 

@@ -3,9 +3,9 @@
  * GAPs, and why their numbers do not come (RTPS 2.5 §8.3.8.4, filteredCount).
  *
  * All numbers of a GAP are of one kind, so the count is all of them (filtered), 0 (gone), or left
- * out (unsaid). The third is needed because a verdict goes with its sample: of one that has left
- * the history it is not always known whether the reader would have wanted it. Only reliable
- * readers of Apus are told; the peers would make nothing of it.
+ * out (unsaid). The third is needed because a filter's result is kept with its sample. Once a sample has left
+ * the history, the writer may not know whether the reader wanted it. Only reliable readers of Apus get
+ * the count, because other vendors do not use it.
  */
 #include "dataplane/writer/send/sender.h"
 

@@ -2,9 +2,9 @@
 /* HEARTBEATs, and the PINGs that follow them for readers that report. */
 #include "dataplane/writer/send/sender.h"
 
-/* The first number there is: of a sample, or of the end of a set that somebody has yet to acknowledge, whose samples
- * a volatile writer has let go as soon as all had those. Without it a reader took that end for lost, and the set
- * for broken (test_coherent_writer.c). */
+/* The first available sequence number: that of a sample, or of a set's unacknowledged end. A volatile writer may have
+ * released the samples of that set already. Without its end, a reader would count that end as lost, and the set
+ * as broken (test_coherent_writer.c). */
 static apus_seq first_kept(const struct apus_dp_writer *w)
 {
 	apus_seq first = apus_dp_cache_first(&w->cache, w->seq.last + 1);
@@ -43,7 +43,7 @@ static apus_seq first_for(const struct apus_dp_writer *w, const struct apus_dp_w
 		       : first;
 }
 
-/* The same for all readers behind a destination. What names no reader is also heard by those that
+/* The same for all readers behind a destination. A HEARTBEAT that names no reader also reaches those that
  * are not served there, or not matched yet, and must not hide the history from them. */
 static apus_seq first_behind(const struct apus_dp_writer *w, const struct apus_dp_destination *d)
 {

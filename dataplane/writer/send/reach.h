@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The state by which a writer decides who is served through a multicast group; see reach.c. */
+/* The state by which a writer decides which readers are served through a multicast group; see reach.c. */
 #ifndef APUS_DATAPLANE_WRITER_SEND_REACH_H
 #define APUS_DATAPLANE_WRITER_SEND_REACH_H
 

@@ -344,7 +344,7 @@ void apus_dp_repair_finish(struct apus_dp_repair *a)
 	if (a->s->net.reach.place && a->s->rules == APUS_DP_RULES_STANDARD)
 		a->s->net.reach.meter.lost_bytes += a->lost_bytes;
 	flush_gap(a);
-	/* The sample may be freed in this turn (a_repair_that_refers_to_its_payload_leaves_at_once). */
+	/* The sample may be freed before the worker lock is released (a_repair_that_refers_to_its_payload_leaves_at_once). */
 	if (out->has_external)
 		apus_dp_out_flush(out);
 	if (a->has_sent) {

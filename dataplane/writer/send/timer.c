@@ -7,7 +7,7 @@
 static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, struct apus_mono now)
 {
 	struct apus_dp_subflow *st = &d->subflow;
-	bool has_demoted = false;
+	bool has_unresponsive = false;
 
 	w->flow.awaits_acks = false;
 	apus_dp_writer_mark_overdue(w, now);
@@ -34,11 +34,11 @@ static bool remind(struct apus_dp_writer *w, struct apus_dp_destination *d, stru
 		if (reminder.has_tally)
 			apus_dp_writer_tally(w, s, now);
 		st->remind_ns = apus_seq_min(st->remind_ns, reminder.longest_ns);
-		has_demoted |= apus_dp_writer_demote(w, s, now);
+		has_unresponsive |= apus_dp_writer_demote(w, s, now);
 	}
 	st->reminded_at = now;
 	st->remind_at = apus_dp_writer_remind_at(w, st->remind_ns, now);
-	return has_demoted;
+	return has_unresponsive;
 }
 
 static bool is_waited_for(const struct apus_dp_writer *w, const struct apus_dp_writer_state *s)
@@ -79,12 +79,12 @@ void apus_dp_writer_subflow_fn(struct apus_dp_timer *timer, struct apus_mono now
 	struct apus_dp_subflow *st = &d->subflow;
 	struct apus_dp_writer *w = st->writer;
 	const struct apus_dp_due due = apus_dp_subflow_due(w, d, now);
-	bool has_demoted = false;
+	bool has_unresponsive = false;
 
 	switch (apus_mono_before(now, due.at) ? APUS_DP_DO_SEND : due.action) {
 	case APUS_DP_DO_SEND: break;
 	case APUS_DP_DO_TALLY: apus_dp_writer_tally_final(w, d, now); break;
-	case APUS_DP_DO_REMIND: has_demoted = remind(w, d, now); break;
+	case APUS_DP_DO_REMIND: has_unresponsive = remind(w, d, now); break;
 	case APUS_DP_DO_ANNOUNCE: apus_dp_writer_heartbeat_all(w, d, 0, now); break;
 	default:
 		/* An unanswered subflow leaves the path's window to the others (subflows/unanswered). */
@@ -96,7 +96,7 @@ void apus_dp_writer_subflow_fn(struct apus_dp_timer *timer, struct apus_mono now
 			apus_dp_writer_heartbeat_all(w, d, APUS_DP_HB_ASK, now);
 	}
 	apus_dp_writer_send_more(w, d, now);
-	if (!has_demoted)
+	if (!has_unresponsive)
 		return;
 	/* One change of routes serves all readers that have fallen silent together
 	 * (readers_that_fall_silent_together_cost_one_rerouting). */

@@ -187,7 +187,7 @@ size_t Graph::count(const char *dds_topic, bool writers)
 	return found == counts_.end() ? 0 : found->second[writers];
 }
 
-/* Calls `visit` with the type and the image of each element of a sequence member. */
+/* Calls `visit` with the type and the native value of each element of a sequence member. */
 template <class Visit>
 static void for_each_in(const apus_member &member, const char *image, Visit visit)
 {

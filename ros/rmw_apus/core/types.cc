@@ -85,7 +85,7 @@ const apus_type *Types::add_struct(const Layout &layout)
 	type.members = entry.members.data();
 	type.size_bytes = static_cast<uint32_t>(round_up(bytes, type.align_bytes));
 	entry.is_valid = apus_type_check(&type) == 0;
-	/* The check refuses this flag unless the memory image is the wire format. */
+	/* The check refuses this flag unless the native sample is the wire format. */
 	type.plain_xcdr1 = true;
 	type.plain_xcdr1 = apus_type_check(&type) == 0;
 	return entry.is_valid ? &type : nullptr;
