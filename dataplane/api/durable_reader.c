@@ -58,8 +58,11 @@ bool apus_dp_start_add(struct apus_dp_resume *start, const struct apus_feed_rang
 bool apus_dp_start_confirm(struct apus_dp_resume *start, uint32_t stores)
 {
 	start->stores = stores;
-	start->votes = stores > 1 ? calloc(start->capacity, sizeof(*start->votes)) : nullptr;
-	return stores <= 1 || start->votes;
+	if (stores <= 1)
+		return true;
+	start->votes = calloc(start->capacity, sizeof(*start->votes));
+	start->voted = calloc(APUS_STORES_MAX, sizeof(*start->voted));
+	return start->votes && start->voted;
 }
 
 void apus_dp_start_limit(struct apus_dp_resume *start, const struct apus_guid *stream,

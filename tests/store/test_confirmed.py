@@ -74,6 +74,46 @@ def test_a_store_that_restarts_counts_once(rig):
     assert "too few stores" in two.err, two.err
 
 
+def test_only_equal_copies_confirm_a_sample(rig):
+    """One store has died with a gateway's last orders. The standby has given their numbers to others."""
+    count = 6000  # more than a feed may be ahead
+    wrong = start(rig, "wrong.db")
+    gateway(rig).feed(*orders(1, count + 2)).wait()
+    wrong.stop()
+    right = start(rig, "right.db")
+    expected = orders(1, count) + orders(count + 1, count + 5, "BLUE")
+    gateway(rig).feed(*expected).wait()
+    copy = start(rig, "copy.db")
+    holds(rig, len(expected), "copy.db")
+    right.stop()
+    copy.stop()
+    start(rig, "wrong.db")
+    readers = [sub(rig, "--confirmed", "--stores", 2, *route) for route in ROUTES]
+    start(rig, "right.db")
+    for reader in readers:
+        reader.says(f"the stores differ on number {count + 1}")
+        equal(numbers(reach(reader, count))[-1], count)
+    start(rig, "copy.db")
+    for reader in readers:
+        reach(reader, len(expected)).stop()
+        equal([line["data"] for line in reader.lines() if line["state"] == "alive"], expected)
+
+
+def test_stores_may_serve_two_long_streams_in_different_orders(rig):
+    count, days = 5000, ("monday", "tuesday")
+    for name, order in (("store.db", days), ("second.db", days[::-1])):
+        store = start(rig, name)
+        for day in order:
+            stream(rig, 1, count, "--stream", day).wait()
+        store.stop()
+    start(rig, "store.db")
+    start(rig, "second.db")
+    reader = sub(rig, "--confirmed", "--stores", 2)
+    wait_for(lambda: reader.out.count("alive") >= 2 * count, "both streams")
+    equal(sorted(numbers(reader.stop())), sorted(2 * list(range(1, count + 1))))
+    assert "lost" not in reader.err, reader.err
+
+
 def test_a_range_of_one_stream_among_others(rig):
     start_store(rig)
     for name, color, count in (("monday", "BLUE", 3000), ("day", "RED", 5000), ("tuesday", "GREEN", 10)):

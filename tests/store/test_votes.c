@@ -35,7 +35,7 @@ static enum apus_dp_admit_result offer(uint32_t feed_idx, uint32_t origin)
 	memcpy(&guid, &origin, sizeof(origin));
 	w = apus_dp_resume_find_or_add(reader.durable.resume, &guid);
 	w->time_ns = origin;
-	return apus_dp_confirm_screen(&feeds[feed_idx], w, 1);
+	return apus_dp_confirm_screen(&feeds[feed_idx], w, 1, &(struct apus_dp_arrival){});
 }
 
 static void a_new_origin_needs_no_allocation(void **)

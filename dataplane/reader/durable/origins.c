@@ -42,6 +42,7 @@ void apus_dp_resume_free(struct apus_dp_resume *p)
 	for (uint32_t i = 0; i < p->count; i++)
 		apus_ranges_fini(&p->writers[i].ahead);
 	free(p->votes);
+	free(p->voted);
 	free(p->writers);
 	free(p->index);
 	free(p);
@@ -303,7 +304,7 @@ void apus_dp_resume_visit_taken(struct apus_dp_resume *p, int64_t from_ns, apus_
 /* ---- copies --------------------------------------------------------------------------------- */
 
 /* Routes differ in their padding, which the encapsulation header counts. */
-static uint32_t content_hash(const struct apus_dp_arrival *a)
+uint32_t apus_dp_content_hash(const struct apus_dp_arrival *a)
 {
 	size_t bytes = a->payload ? a->payload_bytes : 0;
 
@@ -353,7 +354,7 @@ void apus_dp_resume_compare(struct apus_dp_reader_state *s, const struct apus_dp
 	s->durable.source.offered_seq = a->seq;
 	w = apus_dp_resume_find_or_add(p, &id.guid);
 	recent = &p->recent[place % RECENT];
-	hash = content_hash(a);
+	hash = apus_dp_content_hash(a);
 	if (*recent >> 32 == name || id.seq == w->first) {
 		if (hash != (id.seq == w->first ? w->first_hash : (uint32_t)*recent))
 			report_conflict(p, s, id.seq);

@@ -254,7 +254,7 @@ static enum apus_dp_admit_result screen_stored(struct apus_dp_reader_state *s,
 			apus_dp_doubts_report_unsent(s->reader, now);
 		w->last = seq - 1;
 	}
-	result = tag == APUS_FEED_REMOVED ? APUS_DP_STORED : apus_dp_confirm_screen(s, w, seq);
+	result = tag == APUS_FEED_REMOVED ? APUS_DP_STORED : apus_dp_confirm_screen(s, w, seq, a);
 	if (result == APUS_DP_REFUSED)
 		apus_dp_resume_block(s, now);
 	if (result != APUS_DP_STORED)

@@ -55,6 +55,17 @@ struct apus_dp_votes {
 	struct apus_dp_vote at[APUS_STORES_MAX];
 };
 
+/** A voter may be so many changes of a stream ahead of the reader. */
+#define APUS_DP_VOTED_MAX 4096
+
+/** What the votes with one index have said of recent changes. */
+struct apus_dp_voted {
+	struct apus_dp_voted_change {
+		struct apus_sample_identity id;
+		uint32_t hash, store_id;
+	} at[APUS_DP_VOTED_MAX];
+};
+
 /** An origin. A merged one is delivered in order, and its holes are reported, so one range ends at `last`. */
 struct apus_dp_resume_writer {
 	struct apus_guid guid;
@@ -110,6 +121,7 @@ struct apus_dp_resume {
 	bool is_deserted; /* a stream's writer has left, and no writer has offered a change since */
 	bool has_blocked; /* some source may be blocked */
 	bool has_warned;  /* of samples that came too late */
+	bool has_warned_dissent;
 	bool has_warned_full, has_warned_short; /* of the table, and of a position's buffer */
 	struct apus_mono gap_since;             /* live changes are refused; 0: they are not */
 	struct apus_mono sequel_since;          /* the same for screen_sequel() */
@@ -128,6 +140,7 @@ struct apus_dp_resume {
 	uint32_t found;        /* the index that the last search gave */
 	struct apus_dp_resume_writer *writers;
 	struct apus_dp_votes *votes; /* for each of `writers`, if `stores` is above 1 */
+	struct apus_dp_voted *voted; /* APUS_STORES_MAX of them, likewise */
 	uint32_t *index;   /* a hash table of `writers` (base/buckets.h), of twice the capacity */
 	uint64_t recent[]; /* origins.c */
 };
@@ -167,6 +180,8 @@ int64_t apus_dp_resume_untaken_time(const struct apus_dp_resume *p);
  *  the further ranges. */
 void apus_dp_resume_visit_taken(struct apus_dp_resume *p, int64_t from_ns, apus_dp_taken_fn *visit,
 				void *user);
+/** The same for all copies of a change, whatever their route. */
+uint32_t apus_dp_content_hash(const struct apus_dp_arrival *a);
 /** Reports a stream's writer whose change differs from an earlier one with that number. */
 void apus_dp_resume_compare(struct apus_dp_reader_state *s, const struct apus_dp_arrival *a);
 
@@ -208,9 +223,10 @@ enum apus_resume_state apus_dp_resume_state(const struct apus_dp_resume *p);
 /** The number of an origin up to which a feed has left no hole. */
 apus_seq apus_dp_confirm_reached(const struct apus_dp_reader_state *feed,
 				 const struct apus_dp_resume_writer *w);
-/** Takes a feed's next change. Returns APUS_DP_STORED if enough stores have it, and APUS_DP_REFUSED if too many feeds have voted. */
+/** Takes a feed's next change. Returns APUS_DP_STORED if enough stores have it, and APUS_DP_REFUSED if the feed is to wait. */
 enum apus_dp_admit_result apus_dp_confirm_screen(struct apus_dp_reader_state *feed,
-						 struct apus_dp_resume_writer *w, apus_seq seq);
+						 struct apus_dp_resume_writer *w, apus_seq seq,
+						 const struct apus_dp_arrival *a);
 /** True if as many stores serve the reader as it needs. */
 bool apus_dp_confirm_has_quorum(const struct apus_dp_resume *p, bool only_answered);
 /** True if the hole in front of a feed's offer may yet be confirmed, however long that takes. */
