@@ -64,7 +64,7 @@ void health_warn_of_disposes(struct store *store)
 	if (h->warned_wall_ns == h->back_wall_ns)
 		return;
 	complain(
-		"warning: %s and another store have been apart for longer than --keep-disposed, so "
+		"warning: %s and another store have been out of contact for longer than --keep-disposed, so "
 		"either may serve instances that have been disposed of; keep both files, and dispose "
 		"of those instances again",
 		store->database.path);

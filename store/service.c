@@ -174,7 +174,6 @@ int store_stop(struct store *store)
 
 	apus_store_set_answers(store->participant, NULL, NULL);
 	tap_stop(store->tap);
-	store->gathering = (struct gathering){0};
 	store->is_stopping = true;
 	if (store->contests.older.bytes || store->contests.newer.bytes)
 		store->maintain_ns = 0;

@@ -103,15 +103,6 @@ struct health {
 	unsigned caught_up_peers; /**< with which it has caught up */
 };
 
-/** intake.c's wait for the rest of a burst. Times are monotonic. */
-struct gathering {
-	int64_t mean_rows; /**< of the recent commits */
-	int64_t commit_ns,
-		until_ns; /**< how long the last one took; the end of the wait for a next burst */
-	int64_t look_ns, end_ns; /**< of the present wait; 0: there is none */
-	size_t seen_bytes;
-};
-
 struct store {
 	struct apus_participant *participant;
 	struct apus_config *config; /**< its filter.* limits apply to the keys that readers add */
@@ -141,7 +132,6 @@ struct store {
 	int64_t maintained_id;
 	int64_t busy_until_ns; /**< a commit was so recent that the next is likely */
 	int64_t group_rows;    /**< of the last commit with changes */
-	struct gathering gathering;
 	struct health health;
 	struct contests contests;
 	bool has_new_doubts; /**< a version has */

@@ -74,7 +74,7 @@ static void remove_lost_ends(struct database *d, struct origin later)
 
 /*
  * A store that was frozen dates its queued samples too late, so an origin that precedes a block's own goes first.
- * The source times must agree, because the logical times of stores that were apart can make a fresh sample look old.
+ * The source times must agree, because the logical times of partitioned stores can make a fresh sample look old.
  */
 static struct origin *oldest_origin(struct database *d, const struct block *b)
 {

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Group commit; see store.h. Changes queue up while the previous group is written and synced, so groups
- * grow with the load and no timer delays a single sample. Only amid bursts does the store wait for the rest
- * of one, since each commit costs as much as hundreds of samples.
+ * grow with the load and no timer delays a single sample.
  */
 #include "store/store.h"
 
@@ -18,17 +17,10 @@
 /* A writer that leaves in order has served every reader that it had time to discover. */
 #define DISCOVERY_SKEW_NS (50 * NS_PER_MS)
 /* For this long after a commit, the steps of feeds are about as short as a sync. */
-#define BUSY_NS       (1000 * NS_PER_MS)
-#define BUSY_ROWS     128
-#define MAINTAIN_NS   (500 * NS_PER_MS)
-#define MAINTAIN_ROWS 4096
-/* Commits of this many rows, this soon after each other, are bursts. A pause ends a burst. */
-#define BURST_ROWS     32
-#define BURST_GAP_NS   (20 * NS_PER_MS)
-#define BURST_PAUSE_NS (NS_PER_MS / 10)
-/* The wait is never longer than this, or than a commit. */
-#define GATHER_NS         NS_PER_MS
-#define GATHER_BYTES      ((size_t)256 << 10)
+#define BUSY_NS           (1000 * NS_PER_MS)
+#define BUSY_ROWS         128
+#define MAINTAIN_NS       (500 * NS_PER_MS)
+#define MAINTAIN_ROWS     4096
 #define FORGET_SOURCE_NS  (10000 * NS_PER_MS)
 #define FORGET_ORIGINS_NS (3600000 * NS_PER_MS)
 
@@ -150,39 +142,6 @@ static void maintain(struct store *store)
 	store->forget_ns = session_deadline(FORGET_ORIGINS_NS);
 }
 
-static void note_commit(struct store *store, int64_t rows, int64_t start_ns)
-{
-	const int64_t now_ns = session_now_ns();
-
-	store->group_rows = rows;
-	store->busy_until_ns = now_ns + BUSY_NS;
-	store->gathering = (struct gathering){(store->gathering.mean_rows + rows) / 2,
-					      now_ns - start_ns, now_ns + BURST_GAP_NS};
-}
-
-/* True while a burst is still arriving. */
-static bool gathers(struct store *store)
-{
-	const int64_t now_ns = session_now_ns();
-	struct gathering *g = &store->gathering;
-	size_t bytes;
-
-	if (g->mean_rows < BURST_ROWS || now_ns >= g->until_ns)
-		return false;
-	if (now_ns < g->look_ns)
-		return true;
-	tap_lock(store->tap);
-	bytes = store->incoming.buffer.bytes;
-	tap_unlock(store->tap);
-	if (bytes && !g->end_ns)
-		g->end_ns = now_ns + (g->commit_ns < GATHER_NS ? g->commit_ns : GATHER_NS);
-	if (bytes == g->seen_bytes || bytes >= GATHER_BYTES || now_ns >= g->end_ns)
-		return false;
-	g->seen_bytes = bytes;
-	g->look_ns = now_ns + BURST_PAUSE_NS;
-	return true;
-}
-
 /* Maintenance makes a running store commit more often than this. */
 static void note_pause(struct store *store)
 {
@@ -195,7 +154,7 @@ static void note_pause(struct store *store)
 
 static bool commit_group(struct store *store, bool maintains)
 {
-	const int64_t last_id = store->database.last_id, start_ns = session_now_ns();
+	const int64_t last_id = store->database.last_id;
 	const struct topic_version *damaged;
 	struct queued item;
 
@@ -216,8 +175,10 @@ static bool commit_group(struct store *store, bool maintains)
 		maintain(store);
 	if (!database_commit(&store->database))
 		return false;
-	if (store->database.last_id > last_id)
-		note_commit(store, store->database.last_id - last_id, start_ns);
+	if (store->database.last_id > last_id) {
+		store->group_rows = store->database.last_id - last_id;
+		store->busy_until_ns = session_deadline(BUSY_NS);
+	}
 	return true;
 }
 
@@ -226,8 +187,6 @@ int64_t intake_poll(struct store *store)
 	const bool is_retry = !queue_is_empty(&store->group);
 	const bool maintains = session_now_ns() >= store->maintain_ns || store->database.damaged_id;
 
-	if (!is_retry && gathers(store))
-		return store->gathering.look_ns;
 	if (!is_retry)
 		take_group(store);
 	if (store->database.failed ||

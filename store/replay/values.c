@@ -279,11 +279,10 @@ static bool send_row(struct client *c, const struct topic_version *version, cons
 }
 
 static bool add_row(struct client *c, const struct topic_version *version, const struct row *row,
-		    const struct cursor *cursor)
+		    const struct cursor *)
 {
 	const struct source *own = keeper_find(c->store, &row->sample.writer);
 
-	(void)cursor;
 	if (!reports_row(c, version, row))
 		return c->phase != SEARCHING || !c->skipped.first;
 	if (row->log && c->keeps_all && !offers_history(own) && is_owed_by_identity(c, row, own))
