@@ -64,7 +64,6 @@ void carrier_receive(void)
 
 	for (int i = 0; i < count; i++)
 		deep_apply(handler, events[i].datagram->bytes, events[i].datagram->length);
-	apus_worker_poll(participant, 0);
 }
 
 void carrier_publish(const struct Quote *quote)

@@ -38,11 +38,14 @@ static APUS_NOINLINE void prepare_to_sleep(struct apus_event_queue *q, struct ap
 static APUS_ALWAYS_INLINE void drive(struct apus_event_queue *q, struct apus_mono now)
 {
 	struct apus_dp_worker *w = q->worker;
-	const bool awaits_network = w->other_matches && !apus_dp_events_are_there(q);
+	const bool awaits_network = w->readers.count && w->other_matches && !apus_dp_events_are_there(q);
 	const bool is_port = w->config.queue->is_memory;
 
 	if (awaits_network && is_port) {
 		w->has_untold_work |= apus_dp_worker_receive(w, now) > 0;
+		/* The NIC is shared, so that call may have received for a plain port. */
+		if (q->port && !apus_dp_events_are_there(q))
+			apus_dp_plain_fetch(q);
 		if (apus_dp_events_are_there(q) &&
 		    now.ns - w->poller.polled_at.ns < APUS_DP_LATE_NS)
 			return;

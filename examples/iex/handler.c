@@ -89,8 +89,6 @@ static void run(struct apus_participant *participant, struct apus_udp *udp)
 				put_packet(events[i].datagram);
 		if (count == 0)
 			due_ns = lines_expire(&lines, may_end ? INT64_MAX : now);
-		/* This sends the rest of a burst, and the repairs. */
-		apus_worker_poll(participant, 0);
 		if (count > 0)
 			heard_ns = now;
 		else if (may_end)
