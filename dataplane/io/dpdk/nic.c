@@ -140,7 +140,8 @@ static void go_deaf(struct apus_dp_port *port)
 		rte_pktmbuf_free_bulk(pair->tx, pair->tx_count);
 		rte_pktmbuf_free(pair->spare);
 		rte_pktmbuf_free(pair->kept);
-		pair->spare = pair->kept = NULL;
+		rte_pktmbuf_free(pair->spent);
+		pair->spare = pair->kept = pair->spent = NULL;
 		pair->tx_count = 0;
 		pair->is_full = false;
 		pair->is_deaf = true;

@@ -67,6 +67,10 @@ static inline void take_returns(struct apus_dpdk_pair *pair)
 	const struct apus_dp_port *port = pair->port;
 	uint32_t place;
 
+	if (APUS_UNLIKELY(pair->spent)) {
+		rte_pktmbuf_free(pair->spent);
+		pair->spent = NULL;
+	}
 	for (uint32_t i = 0; i < port->queue_count; i++) {
 		struct apus_dpdk_channel *c = pair->channel[i];
 
@@ -434,7 +438,11 @@ static bool on_datagram(struct apus_dpdk_pair *pair, uint8_t link, struct rte_mb
 			apus_ip_unreachable(pair->engines[link], d, pair->now);
 	}
 	apus_ip_release(pair->engines[link], d->buffer_idx);
-	rte_pktmbuf_free(m);
+	/* The pool's lock would wait until the device's ring has been written, and so delay a lone datagram. */
+	if (pair->spent)
+		rte_pktmbuf_free(m);
+	else
+		pair->spent = m;
 	return is_plain;
 }
 

@@ -249,6 +249,7 @@ struct apus_dpdk_pair {
 	const struct apus_dpdk_queue *ready_for;
 	uint8_t *ready_payload; /* where that datagram goes */
 	struct rte_mbuf *kept;  /* the last frame sent with `prepared`, to be used again; or NULL */
+	struct rte_mbuf *spent; /* a received frame that take_returns() is to free; or NULL */
 	bool has_news;          /* one of its channels has */
 	bool has_handed_over;   /* the burst had a datagram for an inbox, or for the poller */
 	struct apus_ip_prepared prepared;
