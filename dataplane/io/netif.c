@@ -284,7 +284,9 @@ int apus_dp_netif_choose(uint16_t family, const char *spec, char *why, size_t wh
 	}
 	if (apus_note_denial("getifaddrs(), which needs a socket of AF_NETLINK",
 			     getifaddrs(&all)) != 0) {
-		snprintf(why, why_bytes, "the kernel does not list its interfaces");
+		snprintf(why, why_bytes, "the kernel does not list its interfaces: %s",
+			 errno == EMFILE ? "too many open files; raise `ulimit -n`"
+					 : strerror(errno));
 		return APUS_EIO;
 	}
 	rc = automatic ? add_auto(all, why, why_bytes, &list)

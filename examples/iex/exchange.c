@@ -167,8 +167,10 @@ int main(int argc, char **argv)
 	capture.is_own = is_deep;
 	if (lists_groups)
 		return list_groups(&capture);
-	if (host && getaddrinfo(host, port, &numeric, &to) != 0)
-		errx(2, "--to %s --port %s: write both in numbers", host, port);
+	if (host && (strtoul(port, NULL, 10) - 1 >= UINT16_MAX ||
+		     getaddrinfo(host, port, &numeric, &to) != 0))
+		errx(2, "--to %s --port %s: write both in numbers, and a port from 1 to 65535",
+		     host, port);
 	if ((rc = apus_participant_create(NULL, &participant, NULL, 0)) != 0 ||
 	    (rc = apus_udp_open(participant, &options, &udp)) != 0)
 		errx(1, "%s", apus_last_error(rc));

@@ -141,14 +141,16 @@ def test_a_removed_range_names_the_first_number_left(rig):
     start_store(rig, "--max-size", "1M")
     stream(rig, 1, 50000, *DAY, qos=LOG + ",max_samples=1000").wait()
     first = wait_for(lambda: (kept := stored_count(rig)) == stored_count(rig) and 50001 - kept, "retention")
-    for number in (1, 100):
-        reader = sub(rig, "--stream", "day", "--first", number, "--last", 200).wait(3)
+    for words in ((), ("--first", 1), ("--first", 100)):
+        reader = sub(rig, "--stream", "day", *words, "--last", 200).wait(3)
         assert f"first number left is {first};" in reader.err and not reader.out, reader.err
     equal(numbers(sub(rig, "--stream", "day", "--last", first + 1).wait()), [first, first + 1])
 
 
 def test_wrong_flags_are_named(rig):
     for words, cause in ((("--first", 3), "--stream"), (("--stores", 2), "--confirmed"),
+                         (("Circle", "--stream", "day"), "--stream needs one topic"),
+                         (("--rate", "--last", 3), "--stream"),
                          (("--stream", "day", "--first", 3, "--last", 2), "--last")):
         assert cause in sub(rig, *words).wait(2).err
 

@@ -545,8 +545,10 @@ static int subscribe(struct subscriber *s)
 	}
 	if (is_short)
 		complain("%s after %" PRId64 " of %" PRId64 " lines; %u writers are matched",
-			 s->session.stopped ? "stopped" : "time is over", s->printed,
-			 s->values->count, matched);
+			 s->session.stopped ? "stopped"
+			 : has_ended(s)     ? "the range has ended"
+					    : "time is over",
+			 s->printed, s->values->count, matched);
 	if (resumes(s) && s->reader && apus_reader_resume_state(s->reader) == APUS_RESUME_WAITING)
 		complain("%s served topic %s; run `apus store --db FILE` in this domain",
 			 s->values->stores > 1 ? "too few stores have" : "no store has", s->topic);
@@ -766,6 +768,8 @@ static const char *single_topic_option(const struct values *v)
 {
 	if (v->resume || v->since)
 		return v->resume ? "--resume" : "--since";
+	if (v->confirmed || v->stream)
+		return v->stream ? "--stream" : "--confirmed";
 	if (v->watch || v->stats)
 		return v->watch ? "--watch" : "--stats";
 	return v->type.wire_name ? "--type-name" : NULL;
@@ -828,9 +832,6 @@ static int run(const struct command *command, int argc, char **argv)
 		return complain("--watch does not go with --ros; use --filter");
 	if (values.watch_member && !values.watch)
 		return complain("--watch-member %s: there is no --watch", values.watch_member);
-	rc = run_overview(&values, argv, word_count);
-	if (rc >= 0)
-		return rc;
 	if (values.stores && !values.confirmed)
 		return complain("--stores counts only with --confirmed");
 	if ((values.first || values.last) && !values.stream)
@@ -838,6 +839,9 @@ static int run(const struct command *command, int argc, char **argv)
 			"--first and --last are numbers of a stream; name it with --stream");
 	if (values.last && values.last < values.first)
 		return complain("--last %" PRId64 " lies before --first", values.last);
+	rc = run_overview(&values, argv, word_count);
+	if (rc >= 0)
+		return rc;
 	subscriber.topic = argv[0];
 	subscriber.list.path = values.watch;
 	rc = values.watch ? watch_file_load(&subscriber.list) : EXIT_DONE;

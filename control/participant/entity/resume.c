@@ -42,8 +42,8 @@ static int check_selection(const struct apus_reader_options *o)
 	const struct apus_stream_range *range = o->range;
 
 	if (o->stores > APUS_STORES_MAX)
-		return apus_fail(APUS_EINVAL, "reader \"%s\": stores is %u, and can be %d at most",
-				 o->topic, o->stores, APUS_STORES_MAX);
+		return apus_fail(APUS_EINVAL, "reader \"%s\": it can wait for %d stores at most",
+				 o->topic, APUS_STORES_MAX);
 	if (!range)
 		return 0;
 	if (!range->stream || !*range->stream)
@@ -53,8 +53,9 @@ static int check_selection(const struct apus_reader_options *o)
 	    apus_seq_max(range->first, range->last) > APUS_STREAM_NUMBER_MAX)
 		return apus_fail(
 			APUS_EINVAL,
-			"reader \"%s\": %lld to %lld is no range of a stream; count from 1, and let the last number be no lower than the first",
-			o->topic, (long long)range->first, (long long)range->last);
+			"reader \"%s\": %lld to %lld is no range of a stream; count from 1 to %lld, and let the last number be no lower than the first, or 0 for no end",
+			o->topic, (long long)range->first, (long long)range->last,
+			(long long)APUS_STREAM_NUMBER_MAX);
 	return 0;
 }
 

@@ -199,6 +199,7 @@ static bool is_loss(const struct apus_dp_reader_state *s, const struct apus_dp_r
 		return w->last || ((tag != APUS_FEED_REMOVED || w->missing) && is_owed_start(s));
 	if (tag == APUS_FEED_REMOVED)
 		return !p->starts_anywhere ||
+		       (p->end.seq && s->durable.horizon.seq >= p->end.seq) ||
 		       (p->has_restarted && s->durable.horizon.time_ns > p->first_start_ns);
 	return p->since_ns <= INT64_MIN + 1 || w->time_ns >= p->since_ns;
 }
