@@ -265,6 +265,8 @@ const struct source *keeper_next(struct store *store, const struct apus_guid *or
 const struct source *keeper_find(struct store *store, const struct apus_guid *writer);
 /** True for such a source whose departure has not been committed. */
 bool keeper_is_live(const struct source *source);
+/** Reports its conflict to each refused writer again, since the network may have lost the report. */
+void keeper_repeat_conflicts(struct store *store);
 /** True if its liveliness lease also lasts beyond an instant. */
 bool keeper_is_alive(struct store *store, const struct source *source, int64_t wall_ns);
 /** Sets the writer's `written_wall_ns` for its next change. */

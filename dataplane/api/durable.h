@@ -26,6 +26,10 @@ uint32_t apus_dp_durable_quorum(const struct apus_writer *w);
 struct apus_dp_unconfirmed apus_dp_durable_flush(struct apus_writer *w);
 /** The stores have answered for those samples. Returns false, once, if the writer has dropped one before. */
 bool apus_dp_durable_confirm(struct apus_writer *w, struct apus_dp_unconfirmed samples);
+/** That store has another sample under a number of the writer's stream. */
+void apus_dp_durable_note_conflict(struct apus_writer *w, uint32_t store_id);
+/** True if such conflicts leave the writer too few stores. */
+bool apus_dp_durable_is_refused(struct apus_writer *w);
 /** True if a reader is matched, and has acknowledged all up to `seq`. */
 bool apus_dp_durable_is_acked(struct apus_writer *w, const struct apus_guid *reader, apus_seq seq);
 /** The same, with a HEARTBEAT if it has not. A negative `*seq` becomes the last sample sent. */

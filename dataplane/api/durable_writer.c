@@ -98,6 +98,31 @@ int64_t apus_dp_durable_skip_to(struct apus_writer *w, int64_t number)
 	return next;
 }
 
+void apus_dp_durable_note_conflict(struct apus_writer *w, uint32_t store_id)
+{
+	struct apus_dp_writer *dp = w->dp;
+
+	apus_dp_writer_turn(w);
+	for (uint32_t i = 0; i < dp->stores.count; i++) {
+		struct apus_dp_writer_state *s = &dp->readers.states[dp->stores.states[i]];
+
+		s->has_conflict |= s->match->store_id == store_id;
+	}
+	if (dp->stores.source)
+		apus_dp_source_wake(dp->stores.source);
+	apus_dp_worker_end_turn(w->worker);
+}
+
+bool apus_dp_durable_is_refused(struct apus_writer *w)
+{
+	bool is_refused;
+
+	apus_dp_writer_turn(w);
+	is_refused = apus_dp_writer_commit_point(w->dp) == APUS_EEXIST;
+	apus_dp_worker_end_turn(w->worker);
+	return is_refused;
+}
+
 int64_t apus_writer_commit_point(struct apus_writer *writer)
 {
 	int64_t point;
@@ -118,6 +143,11 @@ int64_t apus_writer_commit_point(struct apus_writer *writer)
 	apus_dp_worker_end_turn(writer->worker);
 	if (point >= 0)
 		return point;
+	if (point == APUS_EEXIST)
+		return apus_fail(
+			APUS_EEXIST,
+			"writer \"%s\": a store has other samples under the stream's numbers, and takes no more from this writer; give a new run a new stream name",
+			writer->topic);
 	return apus_fail(
 		(int)point, "writer \"%s\": %s; apus_writer_wait_stored() clears this error",
 		writer->topic,

@@ -65,11 +65,11 @@ apus_seq apus_dp_writer_evictable(struct apus_dp_writer *w)
 
 /* ---- the commit point ---- */
 
-/* A store acknowledges a sample that is too large for it, and does not keep it. */
+/* A store acknowledges a sample that is too large for it, and does not keep it. After a conflict it takes no more. */
 static bool keeps_all(const struct apus_dp_writer *w, const struct apus_dp_writer_state *store)
 {
-	return !store->match->store_bytes_max ||
-	       w->stores.unchecked_bytes <= store->match->store_bytes_max;
+	return !store->has_conflict && (!store->match->store_bytes_max ||
+					w->stores.unchecked_bytes <= store->match->store_bytes_max);
 }
 
 /* How many stores have all changes up to a sequence number. */
@@ -103,7 +103,7 @@ static apus_seq number_of(const struct apus_dp_writer *w, apus_seq seq)
 int64_t apus_dp_writer_commit_point(struct apus_dp_writer *w)
 {
 	struct apus_dp_numbered *point = &w->stores.committed;
-	bool is_refused = false;
+	int refusal = 0;
 
 	w->stores.confirms = true;
 	if (w->stores.has_loss ||
@@ -113,12 +113,13 @@ int64_t apus_dp_writer_commit_point(struct apus_dp_writer *w)
 		const struct apus_dp_writer_state *s = &w->readers.states[w->stores.states[i]];
 		const apus_seq seq = apus_seq_min(apus_dp_writer_acked_by(w, s), w->seq.sent);
 
-		is_refused |= !keeps_all(w, s);
+		if (!keeps_all(w, s) && refusal != APUS_EEXIST)
+			refusal = s->has_conflict ? APUS_EEXIST : APUS_ELIMIT;
 		if (seq > point->seq && count_holders(w, seq) >= w->config.stores)
 			point->seq = seq;
 	}
-	if (is_refused && count_holders(w, 0) < w->config.stores)
-		return APUS_ELIMIT;
+	if (refusal && count_holders(w, 0) < w->config.stores)
+		return refusal;
 	if (!apus_guid_is_stream(&w->config.stream))
 		return point->seq;
 	point->number = apus_seq_max(point->number, number_of(w, point->seq));

@@ -89,6 +89,10 @@ typedef int64_t apus_store_answer_fn(void *user, enum apus_store_question questi
 /** Sets or, with NULL, removes the callback. Returns 0, APUS_EINVAL or APUS_ECLOSED. Any thread. */
 APUS_API int apus_store_set_answers(struct apus_participant *participant,
 				    apus_store_answer_fn *answer, void *user);
+/** Sends a writer the answer to APUS_STORE_CONFLICT unasked. The network may lose it.
+ *  Returns 0, APUS_EINVAL or APUS_ECLOSED. Any thread, but not in a callback. */
+APUS_API int apus_store_report_conflict(struct apus_participant *participant,
+					const struct apus_guid *writer, int64_t number);
 
 /**
  * Stops all work of the participant while `wait` runs, which must not call Apus. To its peers it is a

@@ -211,7 +211,8 @@ APUS_API int apus_writer_wait_stored(struct apus_writer *writer, int64_t timeout
  * stream's number, or else the sequence number that apus_write_with() returns. It is 0 at first, and never falls.
  * From the first call on, the writer keeps what absent stores lack, as after apus_writer_wait_stored().
  * Fails with APUS_ENOENT (best-effort or below TRANSIENT), APUS_EINVAL or APUS_ECLOSED. Fails with APUS_ELIMIT or
- * APUS_ELOST for a change that the stores cannot get, until apus_writer_wait_stored() has reported that. Any thread.
+ * APUS_ELOST for a change that the stores cannot get, until apus_writer_wait_stored() has reported that.
+ * Fails with APUS_EEXIST if stores with other samples under the stream's numbers leave too few others. Any thread.
  */
 APUS_API int64_t apus_writer_commit_point(struct apus_writer *writer);
 

@@ -131,6 +131,7 @@ static void maintain(struct store *store)
 
 	health_note_contact(store);
 	contest_review(store);
+	keeper_repeat_conflicts(store);
 	store->maintained_id = d->last_id;
 	store->maintain_ns = session_deadline(is_behind ? 0 : MAINTAIN_NS);
 	tap_lock(store->tap);

@@ -410,6 +410,22 @@ static void reject(struct store *store, const struct source *s, int64_t seq)
 	w->conflict = seq;
 	tap_unlock(store->tap);
 	tap_reject(store->tap, s);
+	apus_store_report_conflict(store->participant, &s->guid, seq);
+}
+
+void keeper_repeat_conflicts(struct store *store)
+{
+	const struct source *s;
+
+	tap_lock(store->tap);
+	s = tap_sources(store->tap);
+	tap_unlock(store->tap);
+	for (; s; s = s->next) {
+		const struct writer_state *w = s->user;
+
+		if (w && w->conflict && keeper_is_live(s))
+			apus_store_report_conflict(store->participant, &s->guid, w->conflict);
+	}
 }
 
 static void begin_logical_time(struct database *d, struct origin *o)

@@ -90,6 +90,20 @@ static void follow_stream(const char *topic)
 	apus_writer_destroy(w);
 }
 
+/* follow_stream() has stored other samples under these numbers. */
+static void reuse_numbers(const char *topic)
+{
+	struct apus_writer *w = open_writer(topic, "day", APUS_PERSISTENT);
+
+	CHECK(apus_writer_set_next_number(w, 102) == 0);
+	CHECK(apus_event_queue_add_writer(queue, w, &queue) == 0);
+	write_some(w, 3);
+	await_point(w, APUS_EEXIST);
+	CHECK(apus_writer_wait_stored(w, 0) == APUS_EEXIST);
+	apus_limit_blocking(0);
+	apus_writer_destroy(w);
+}
+
 static void write_too_much(const char *topic)
 {
 	struct apus_writer *w = open_writer(topic, nullptr, APUS_PERSISTENT);
@@ -117,5 +131,6 @@ int main(int argc, char **argv)
 	CHECK(apus_event_queue_add_writer(queue, plain, nullptr) == APUS_ENOENT);
 	follow_stream(argv[1]);
 	write_too_much(argv[1]);
-	return apus_participant_destroy(participant) != 0;
+	reuse_numbers(argv[1]);
+	return apus_participant_destroy(participant) != APUS_ELOST;
 }

@@ -38,6 +38,22 @@ int apus_store_set_answers(struct apus_participant *participant, apus_store_answ
 	return 0;
 }
 
+int apus_store_report_conflict(struct apus_participant *participant, const struct apus_guid *writer,
+			       int64_t number)
+{
+	if (!participant || !writer)
+		return apus_fail_argument();
+	if (!apus_dp_alive(participant->fork_count))
+		return APUS_ECLOSED;
+	pthread_mutex_lock(&participant->lock);
+	apus_ctl_question_send(participant,
+			       &(struct apus_ctl_question){
+				       *writer, apus_participant_guid(participant),
+				       APUS_STORE_CONFLICT, APUS_CTL_ANSWERS, .value = number});
+	pthread_mutex_unlock(&participant->lock);
+	return 0;
+}
+
 /* The application's writer or reader with that GUID, or NULL. */
 static void *own_endpoint(const struct apus_participant *p, const struct apus_guid *guid,
 			  bool is_writer)

@@ -120,8 +120,10 @@ void apus_ctl_durability_answered(struct apus_writer *w, const struct apus_ctl_q
 
 	if (!a || !store || !apus_ctl_store_file(store))
 		return;
-	if (q->kind == APUS_STORE_CONFLICT && !a->conflict)
-		a->conflict = q->value;
+	if (q->kind == APUS_STORE_CONFLICT) {
+		a->conflict = a->conflict ? a->conflict : q->value;
+		apus_dp_durable_note_conflict(w, apus_ctl_store_id(store));
+	}
 	if (q->kind == APUS_STORE_LAST_NUMBER && q->detail == a->call) {
 		apus_dp_stores_add(&a->stores, apus_ctl_store_id(store));
 		a->number = apus_seq_max(a->number, q->value);
@@ -235,7 +237,7 @@ static int check_conflict(struct apus_writer *w, int rc)
 			ask_each_store(w, APUS_STORE_CONFLICT);
 		a->conflict_due = apus_mono_add(apus_mono_now(), CONFLICT_NS);
 	}
-	if (!a->conflict)
+	if (!a->conflict || !apus_dp_durable_is_refused(w))
 		return rc;
 	return apus_fail(
 		APUS_EEXIST,
