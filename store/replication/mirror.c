@@ -60,6 +60,7 @@ struct link {
 	int64_t awaited;    /* the number of the latest summary; 0: it has been answered */
 	int64_t safe_id, due_safe_id; /* until that answer, and until the one after it */
 	int64_t heard_ns; /* the start of the wait, or the last change from the other store */
+	int64_t news_ns;  /* the same without the changes that a live writer has brought too */
 
 	/* Answering. */
 	struct store *store;
@@ -176,8 +177,12 @@ static void add_links(struct store *store, struct peer *p)
 		l = malloc(sizeof(*l));
 		if (!l)
 			return;
-		*l = (struct link){p->links, version, .is_due = true, .is_fresh = true,
-				   .heard_ns = session_now_ns()};
+		*l = (struct link){p->links,
+				   version,
+				   .is_due = true,
+				   .is_fresh = true,
+				   .heard_ns = session_now_ns(),
+				   .news_ns = session_now_ns()};
 		p->links = l;
 	}
 }
@@ -209,7 +214,7 @@ void mirror_schedule(struct store *store, const struct topic_version *version, i
 			if (l->version->place != version->place)
 				continue;
 			if (!l->is_due && !l->awaited)
-				l->heard_ns = session_now_ns();
+				l->heard_ns = l->news_ns = session_now_ns();
 			l->is_due = true;
 			l->due_safe_id = lower(l->due_safe_id, safe_id);
 		}
@@ -292,7 +297,7 @@ int64_t mirror_safe_id(struct store *store, const char *topic)
 	for (const struct peer *p = peers_of(store); p; p = p->next)
 		for (const struct link *l = p->links; l; l = l->next)
 			if ((l->is_due || l->awaited) &&
-			    session_now_ns() - l->heard_ns < SILENCE_NS &&
+			    session_now_ns() - l->news_ns < SILENCE_NS &&
 			    strcmp(l->version->publication.topic, topic) == 0)
 				id = lower(id, lower(l->safe_id, l->due_safe_id));
 	return id;
@@ -546,6 +551,19 @@ static void check_announced(struct database *d, struct writer_state *w,
 	}
 }
 
+/* An answer ends with all that a fast writer has sent since the summary. Readers need not wait for that. */
+static bool is_news(struct store *store, const struct apus_raw_sample *note, unsigned tag)
+{
+	const struct source *own;
+	const struct writer_state *w;
+
+	if (tag != MIRROR_ROW + ROW_GAPLESS && tag != MIRROR_LARGE)
+		return tag != MIRROR_STORED;
+	own = keeper_find(store, &note->writer);
+	w = keeper_is_live(own) ? own->user : nullptr;
+	return !w || !w->first_seq || note->seq < w->first_seq || note->seq > w->last.seq;
+}
+
 bool mirror_take(struct store *store, const struct source *source,
 		 const struct apus_raw_sample *note, unsigned tag)
 {
@@ -560,6 +578,8 @@ bool mirror_take(struct store *store, const struct source *source,
 	if (!l)
 		return tag < MIRROR_ROW;
 	l->heard_ns = session_now_ns();
+	if (is_news(store, note, tag))
+		l->news_ns = l->heard_ns;
 	l->retry_ns = 0;
 	if (!l->has_heard && p->quiet_ns)
 		p->quiet_ns = session_deadline(FEEDS_NS);
@@ -722,7 +742,7 @@ static bool show_value(void *showing, const struct row *row)
 /* A summary follows, and the answer brings the disposes. */
 static void show_doubts(struct store *store, const struct peer *p, struct link *l)
 {
-	l->heard_ns = session_now_ns();
+	l->heard_ns = l->news_ns = session_now_ns();
 	l->rows_left = intake_step_rows(store);
 	l->has_doubts = !database_visit_values(&store->database, l->version, l->shown_id, INT64_MAX,
 					       show_value, &(struct showing){store, p, l});
