@@ -282,6 +282,29 @@ static void partitions_change(void **state)
 
 /* ---- what the data plane does ----------------------------------------------------------------- */
 
+struct announced {
+	struct apus_guid guid;
+	int64_t deadline_ns;
+};
+
+static bool note_deadline(const struct apus_endpoint_info *info, void *user)
+{
+	struct announced *endpoint = user;
+
+	if (memcmp(&info->guid, &endpoint->guid, sizeof(info->guid)) == 0)
+		endpoint->deadline_ns = info->qos->deadline_ns;
+	return true;
+}
+
+/* The second side may change only once it knows of the first. Otherwise the match ends for a moment. */
+static int64_t deadline_at(struct apus_participant *p, struct apus_guid guid)
+{
+	struct announced endpoint = {guid};
+
+	apus_visit_endpoints(p, note_deadline, &endpoint);
+	return endpoint.deadline_ns;
+}
+
 static void misses_are_kept(void **state)
 {
 	struct ends e = begin("Misses", NULL);
@@ -296,6 +319,7 @@ static void misses_are_kept(void **state)
 	/* One nanosecond: each is a period. It begins with the next sample where none was running. */
 	e.offers.deadline_ns = e.requests.deadline_ns = 1;
 	assert_int_equal(apus_writer_set_qos(e.w, &e.offers, NULL), 0);
+	UNTIL(deadline_at(b, apus_writer_guid(e.w)) == 1);
 	assert_int_equal(apus_reader_set_qos(e.r, &e.requests, NULL), 0);
 	assert_int_equal(apus_writer_deadline_status(e.w, NULL, &offered), 0);
 	meet(&e);
@@ -306,6 +330,7 @@ static void misses_are_kept(void **state)
 	/* Back to none: what was missed stays, and no more comes. */
 	e.offers.deadline_ns = e.requests.deadline_ns = APUS_INFINITE_NS;
 	assert_int_equal(apus_reader_set_qos(e.r, &e.requests, NULL), 0);
+	UNTIL(deadline_at(a, apus_reader_guid(e.r)) == APUS_INFINITE_NS);
 	assert_int_equal(apus_writer_set_qos(e.w, &e.offers, NULL), 0);
 	assert_int_equal(apus_writer_deadline_status(e.w, NULL, &offered), 1);
 	assert_true(offered.total > 1000000);
