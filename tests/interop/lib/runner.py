@@ -38,7 +38,15 @@ SLOW = re.compile(r"""
   | ^(ipv6|worker|best-effort-reader|volatile-late-joiner)/.*fastdds | ^filter/99.9
   | ^(loss-30|writer/(matrix|50-mb|faults))/?.*(cyclone|fastdds)
   | ^nictest/(flap/(?!down)|split/(?!io_uring)) | ^store/repair/.*right-clock | ^release/live/.*/load$
+  | ^(hostile/forged-traffic|loss-10|large|qos/failover-by)[-/].*fastdds | ^late-joiner/fastdds | ^peers/.*-to-
+  | ^(qos/(liveliness|lifespan|deadline-change|time-filter)|volatile-late-joiner)/apus-to-apus
+  | ^feeds/two-networks-(?!socket-multicast-on) | ^trouble/(outage-is-counted-|multicast-stops-)(cyclone|apus-a$)
+  | ^dpdk/((own-mac|unicast)/af_packet|(two-queues|shapes/af_xdp)/cyclone)
 """, re.VERBOSE)
+# These cases wait 9 s or more for leases and other timers, and need --long too.
+WAITING = {"address/changes-while-streaming", "filter/refused", "nictest/sound/slow-link", "security/runbook",
+           "robot/equal-networks-do-not-swing", "server/ends-are-told", "server/ls-outwaits-a-lease",
+           "trouble/never-block", "worker/worker-is-killed/cyclone", "writer/stopped-reader-demoted/cyclone"}
 
 
 class Skip(Exception):
@@ -48,7 +56,8 @@ class Skip(Exception):
 def case(name, long=False, alone=False, extended=False):
     """Registers the decorated function as a case of that name. An extended case needs --all or --long."""
     def register(function):
-        is_long, is_extended = long or bool(SLOW.search(name)), extended or bool(REPEATED.search(name))
+        is_long = long or name in WAITING or bool(SLOW.search(name))
+        is_extended = extended or bool(REPEATED.search(name))
         _cases.append((name, function, is_long, alone, is_extended))
         return function
     return register
@@ -84,7 +93,7 @@ def _arguments(description):
                         help="build directory of the peers, if another (Apus with a sanitizer)")
     parser.add_argument("--only", default="", metavar="TEXT,…",
                         help="cases whose name contains one of these")
-    parser.add_argument("--except", dest="left_out", metavar="TEXT", help="no cases whose name contains this")
+    parser.add_argument("--except", dest="left_out", metavar="REGEX", default="^$", help="no cases with such a name")
     parser.add_argument("--keep", metavar="DIR", help="keep captures there, a directory a case")
     parser.add_argument("--list", action="store_true", help="print the names and stop")
     parser.add_argument("--jobs", type=int, default=1, metavar="N",
@@ -151,7 +160,7 @@ def main(description="Runs the interoperability tests.", prefix=""):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
     chosen = [index for index, (name, _, long, _, extended) in enumerate(_cases)
               if name.startswith(prefix) and any(text in name for text in options.only.split(","))
-              and not (options.left_out and options.left_out in name)
+              and not re.search(options.left_out, name)
               and (options.long or not long and (options.all or not extended))]
     if not chosen:
         sys.exit(f"no case is named like '{options.only}'; --long --list shows all names")
