@@ -123,12 +123,17 @@ void ledger_commit(struct actor *store)
 
 void ledger_check_stored(const struct actor *a, int order, int stores)
 {
+	int64_t proof = INT64_C(1) << order;
 	int count = 0;
 
+	/* A store may never get a value that its KEEP_LAST writer has replaced, so a later one of that stream counts too. */
+	for (int later = order + 1;
+	     model.keeps_last && later < 63 && day_of(later) == day_of(order); later++)
+		proof |= INT64_C(1) << later;
 	for (struct actor *store = model.actors; store->role == STORE; store++) {
 		ledger_commit(store);
-		count += (int)((store->committed >> order & 1) +
-			       (store->committed_before >> order & 1));
+		count += ((store->committed & proof) != 0) +
+			 ((store->committed_before & proof) != 0);
 	}
 	if (count < stores)
 		fail(a, "takes order %d for confirmed, but %d of %d stores have it", order, count,
