@@ -86,6 +86,10 @@ void apus_dp_start_request(const struct apus_dp_resume *p, struct apus_feed_requ
 					  repairs ? INT64_MAX : p->since_ns};
 	if (p->end.seq)
 		out->last[out->count++] = (struct apus_sample_identity){.guid = p->end.guid};
+	if (p->reader && p->stores > 1)
+		APUS_DP_EACH_WRITER (s, p->reader)
+			if (s->durable.source.lacks_votes && out->count < APUS_FEED_REQUEST_WRITERS)
+				out->last[out->count++] = (struct apus_sample_identity){s->guid, 1};
 	for (uint32_t i = p->count; p->is_open && i > 0 && out->count < APUS_FEED_REQUEST_WRITERS;
 	     i--) {
 		const struct apus_dp_resume_writer *w = &p->writers[i - 1];

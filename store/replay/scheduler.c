@@ -152,6 +152,17 @@ int64_t scheduler_has_served(struct store *store, const struct apus_guid *reader
 	return c->added || (c->additions < additions && !c->resumes) ? -1 : c->served;
 }
 
+/* A confirmed reader that has lost its match with a feed needs that feed's changes again. */
+static bool names_own_feed(const struct client *c)
+{
+	const struct apus_guid feed = apus_writer_guid(c->feed.writer);
+
+	for (uint32_t i = 0; c->feed.writer && i < c->request->count; i++)
+		if (same_guid(&c->request->last[i].guid, &feed))
+			return true;
+	return false;
+}
+
 /* Frees the readers that have left, takes the new requests, and returns the first reader. Other threads
  * add readers only at the head, so the list from there on stays as it is. */
 static struct client *update_clients(struct store *store)
@@ -168,6 +179,7 @@ static struct client *update_clients(struct store *store)
 		}
 		if (c->has_announced) {
 			*c->request = *c->announced;
+			c->must_restart |= names_own_feed(c);
 			c->has_announced = c->has_sought = false;
 		}
 		c->is_asking = c->wants_all;

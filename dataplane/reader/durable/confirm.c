@@ -6,7 +6,8 @@
  * the reader drops the first N - 1 copies, and notes a *vote* for each. The next copy enters the history.
  *
  * A vote covers all changes of an origin from the reader's last one up to its number. It ends with its feed, because
- * the store may have lost its disk. The store's next feed sends those changes again.
+ * the store may have lost its disk. The store's next feed sends those changes again. If only the reader has
+ * ended the match, the same feed goes on. The reader's request then names that feed, and the store replaces it.
  *
  * A store may hold a change whose writer has died, and whose number a standby has used again. So the votes on a stream
  * also keep a hash of each change, and only equal copies count. A feed waits while its copy differs from a voter's, and

@@ -40,6 +40,7 @@ struct apus_dp_merge_source {
 	uint32_t answered; /* the request for which a feed has sent all that it has; 0: none */
 	bool is_blocked;   /* the reader refuses `offered` until earlier changes have come */
 	bool is_silent;    /* the reader has waited for this writer in vain */
+	bool lacks_votes; /* a feed has sent its first changes to an earlier match; see confirm.c */
 	bool lacks_position, has_warned;
 };
 
