@@ -49,11 +49,9 @@ static void restart(struct actor *a)
 	if (loses_disk) {
 		trace(a, "loses its disk");
 		a->has_lost_disk = true;
-		/* With an empty file it is a new store, which no writer can tell from a further one. */
-		if (access(path, F_OK) != 0) {
-			a->committed_before = a->committed;
-			a->committed = 0;
-		}
+		/* With an empty file or a backup it is a new store, which no writer can tell from a further one. */
+		a->committed_before = a->committed;
+		a->committed = 0;
 		memcpy(a->path, path, sizeof(path));
 	}
 	pause_for(draw_duration());
