@@ -56,7 +56,8 @@ struct writer_state {
 	int64_t alive_wall_ns;            /**< its liveliness lease lasts until then, */
 	uint64_t alive_group;             /**< as of this group */
 	int64_t ended_wall_ns;
-	int64_t late_seq; /**< the lowest number of last.guid that has newly filled a hole; 0: none */
+	struct apus_range
+		late; /**< the lowest and highest number that have filled a hole in this commit; 0: none */
 	int64_t known_seq;     /**< the file had its changes up to here when it appeared */
 	int64_t elsewhere_seq; /**< the same for its stream in the other places of its partitions */
 	int64_t appeared_wall_ns;

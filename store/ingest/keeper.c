@@ -149,11 +149,12 @@ static void tell_scheduler(struct store *store, struct writer_state *w)
 		ended->ended_ns = news.ended_ns;
 	o->ended_ns = news.ended_ns ? wall_now_ns() : 0;
 	/* Another store may lack these changes, and no later change would make it ask for them. */
-	if (news.ended_ns || (w->late_seq && !o->depth))
+	if (news.ended_ns || (w->late.first && !o->depth))
 		mirror_schedule(store, w->version, INT64_MAX);
-	if (news.ended_ns || w->contested_id || w->late_seq)
+	if (news.ended_ns || w->contested_id || w->late.first)
 		scheduler_on_writer(store, &news);
-	w->contested_id = w->late_seq = 0;
+	w->contested_id = 0;
+	w->late = (struct apus_range){};
 }
 
 void keeper_save(struct store *store)
@@ -529,8 +530,9 @@ static void note_late(struct store *store, const struct change *c)
 	struct writer_state *w = c->source->user;
 	const int64_t seq = c->row.sample.seq;
 
-	if (!w->late_seq || seq < w->late_seq)
-		w->late_seq = seq;
+	if (!w->late.first || seq < w->late.first)
+		w->late.first = seq;
+	raise_to(&w->late.last, seq);
 	if (c->row.log)
 		return;
 	/* A reader that has passed the hole may go on at another store. */

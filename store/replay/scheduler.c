@@ -205,16 +205,16 @@ static void schedule_round(struct client *c, int64_t after_id, int64_t delay_ns,
 }
 
 /* The reader refuses what follows a hole, so the missing rows need a new feed. */
-static void note_filled(struct client *c, const struct apus_guid *origin, int64_t seq)
+static void note_filled(struct client *c, const struct apus_guid *origin, struct apus_range filled)
 {
 	const struct cursor *cursor =
 		c->resumes && c->feed.writer && c->request->is_open ? walk_cursor(c, origin) : NULL;
 
 	raise_to(&c->late_due_ns, 1);
 	c->must_restart |= cursor &&
-			   (cursor->seq >= seq || cursor->missing_seq >= seq ||
+			   (cursor->seq >= filled.first || cursor->missing_seq >= filled.first ||
 			    (c->repairs && c->has_jumped)) &&
-			   walk_requested(c, origin) < seq;
+			   walk_requested(c, origin) < filled.last;
 }
 
 /* The store has got older rows since the whole round began. A reader that is still waiting asks again, and so
@@ -235,9 +235,9 @@ void scheduler_on_writer(struct store *store, const struct writer_state *w)
 	for (struct client *c = store->clients; c; c = c->next) {
 		if (c->keeps_all ? !versions_concern(c, w->version) : !client_suits(c, w->version))
 			continue;
-		if (w->late_seq)
-			note_filled(c, &w->last.guid, w->late_seq);
-		if (w->late_seq && !o.depth && !apus_guid_is_stream(&o.guid))
+		if (w->late.first)
+			note_filled(c, &w->last.guid, w->late);
+		if (w->late.first && !o.depth && !apus_guid_is_stream(&o.guid))
 			revoke_served(c);
 		c->has_met_outdated |= w->has_outdated && !c->keeps_all;
 		if (w->contested_id && c->takes_identities && !c->resumes)

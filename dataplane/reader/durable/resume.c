@@ -413,7 +413,8 @@ enum apus_dp_admit_result apus_dp_resume_screen(struct apus_dp_reader_state *s,
 		apus_dp_reader_assert_writer(s, now);
 		return APUS_DP_IGNORED;
 	}
-	if (APUS_UNLIKELY(p->stores > 1) && s->durable.is_log && !s->durable.source.heard_at.ns && a->seq > 1) {
+	if (APUS_UNLIKELY(p->stores > 1) && s->durable.is_log && !s->durable.source.heard_at.ns &&
+	    a->seq > 1) {
 		s->durable.source.lacks_votes = true;
 		apus_dp_resume_ask(p, now);
 	}
