@@ -291,7 +291,7 @@ bool conflict_find(struct store *store, const struct writer_state *writer, struc
 
 /** Notes that a durable reader has appeared, changed or left. Under the lock. */
 void scheduler_on_reader(struct store *store, const struct apus_graph_event *event);
-/** Has the readers of a topic served again: a writer has left, or has `contested_id` or `late_seq`. */
+/** Has the readers of a topic served again: a writer has left, or has `contested_id` or `late`. */
 void scheduler_on_writer(struct store *store, const struct writer_state *writer);
 /** Answers APUS_STORE_HAS_SERVED. Under the lock. */
 int64_t scheduler_has_served(struct store *store, const struct apus_guid *reader,
