@@ -50,6 +50,10 @@ foreach seed : ['1222', '1366', '1429', '5302', '9655', '906', '1897']
 endforeach
 test('sim-failover', sim_failover, args: sim_is_slow ? '301-330' : '1-30', suite: ['unit', 'slow'], timeout: 900)
 test('sim-failover-confirmed', sim_failover, args: [sim_is_slow ? '1-10' : '1-30', '--confirmed'], suite: ['unit', 'slow'], timeout: 900)
+# A confirmed reader needs a feed's first changes again: after a hole is filled, and after it alone has ended the match.
+foreach seed : ['368', '815']
+  test('sim-failover-confirmed-' + seed, sim_failover, args: [seed, '--confirmed'], suite: 'unit', timeout: 300)
+endforeach
 if not sim_is_slow
   test('sim-failover-confirmed-most', sim_failover, args: ['31-200', '--confirmed'], suite: ['unit', 'slow', 'extended', 'release'], timeout: 900)
   test('sim-failover-more', sim_failover, args: '31-100', suite: ['unit', 'slow', 'extended', 'release'], timeout: 900)
