@@ -38,7 +38,8 @@ static APUS_NOINLINE void prepare_to_sleep(struct apus_event_queue *q, struct ap
 static APUS_ALWAYS_INLINE void drive(struct apus_event_queue *q, struct apus_mono now)
 {
 	struct apus_dp_worker *w = q->worker;
-	const bool awaits_network = w->readers.count && w->other_matches && !apus_dp_events_are_there(q);
+	const bool awaits_network =
+		w->readers.count && w->other_matches && !apus_dp_events_are_there(q);
 	const bool is_port = w->config.queue->is_memory;
 
 	if (awaits_network && is_port) {
