@@ -5,6 +5,7 @@
 #include "dataplane/io/netif.h"
 
 #include "base/denial.h"
+#include "base/shared/refusal.h"
 
 #include <apus/core.h>
 
@@ -285,8 +286,7 @@ int apus_dp_netif_choose(uint16_t family, const char *spec, char *why, size_t wh
 	if (apus_note_denial("getifaddrs(), which needs a socket of AF_NETLINK",
 			     getifaddrs(&all)) != 0) {
 		snprintf(why, why_bytes, "the kernel does not list its interfaces: %s",
-			 errno == EMFILE ? "too many open files; raise `ulimit -n`"
-					 : strerror(errno));
+			 apus_refusal(errno));
 		return APUS_EIO;
 	}
 	rc = automatic ? add_auto(all, why, why_bytes, &list)
